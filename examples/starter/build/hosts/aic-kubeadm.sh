@@ -179,12 +179,16 @@ do_kubelet() {
   aic-host restart-kubelet kubelet
 }
 
+# changed_since_start PID FILE
+changed_since_start() { [ -e "$2" ] && [ "$(stat -c %Y "$2")" -ge $(($(date +%s) - $(ps -o etimes= -p "$1") - 1)) ]; }
+
 # Regenerates the static pods from the ClusterConfiguration in the cluster. The API server reads its
 # audit policy only when it starts.
 do_control_plane() {
   before=$(cksum $etc/manifests/kube-apiserver.yaml)
   kubeadm upgrade node phase control-plane --patches $patches --certificate-renewal=false
-  if [ "$before" = "$(cksum $etc/manifests/kube-apiserver.yaml)" ] && pid=$(pgrep -ox kube-apiserver); then
+  if [ "$before" = "$(cksum $etc/manifests/kube-apiserver.yaml)" ] && pid=$(pgrep -ox kube-apiserver) &&
+    changed_since_start "$pid" $etc/aic/audit-policy.yaml; then
     kill "$pid"
     while [ -d "/proc/$pid" ]; do sleep 2; done
   fi
@@ -201,14 +205,21 @@ do_snapshot() {
 # upgrade RELEASE apply|node
 do_upgrade() {
   do_binaries "$1" kubeadm
+  # Only a configuration file can set the timeout, and kubeadm does not accept --patches with it.
+  cat >$etc/aic/upgrade.yaml <<END
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: UpgradeConfiguration
+$2: {patches: {directory: $patches}}
+timeouts: {upgradeManifests: "${AIC_UPGRADE_TIMEOUT:-5m}"}
+END
   if [ "$2" = apply ]; then
     ignored=${AIC_UPGRADE_IGNORE:-}
     # kubeadm runs the CoreDNS checks even if the add-on is disabled, and they fail without a Corefile.
     corefile=$(kubectl -n kube-system get configmap coredns --ignore-not-found -o name)
     [ -n "$corefile" ] || ignored=CoreDNSUnsupportedPlugins,CoreDNSMigration${ignored:+,$ignored}
-    kubeadm upgrade apply "$1" --yes --patches $patches --ignore-preflight-errors="$ignored"
+    kubeadm upgrade apply "$1" --yes --config $etc/aic/upgrade.yaml --ignore-preflight-errors="$ignored"
   else
-    kubeadm upgrade node --patches $patches
+    kubeadm upgrade node --config $etc/aic/upgrade.yaml
   fi
   mkdir -p $state && echo "$1" >$state/kubeadm-release
 }
@@ -218,6 +229,11 @@ check_upgrade_kubelet() { [ "$(do_running_release)" = "Kubernetes $1" ]; }
 do_upgrade_kubelet() {
   do_binaries "$1" kubelet kubectl
   aic-host restart-kubelet kubelet
+  [ -e $etc/manifests/kube-apiserver.yaml ] || return 0
+  # A kubelet of a new minor version can recreate the static pods some seconds after it starts.
+  until pid=$(pgrep -ox kube-apiserver) && sleep 60 && kubectl get --raw /readyz && [ -d "/proc/$pid" ]; do
+    sleep 5
+  done
 }
 
 mode="do"
