@@ -5,8 +5,10 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import time
+import traceback
 from pathlib import Path
 
 import lab
@@ -22,8 +24,13 @@ SETTINGS = {
     "ansible_python_interpreter": "/usr/bin/python3",
     "ansible_ssh_common_args": " ".join(lab.SSH),
     "ansible_timeout": 60,
-    # The CreateJob check gives a pod 15 seconds to finish, which is too short under emulation.
-    "aic_environment": {"AIC_KUBERNETES_URL": "http://10.99.0.1:8080", "AIC_UPGRADE_IGNORE": "CreateJob"},
+    "aic_environment": {
+        "AIC_KUBERNETES_URL": "http://10.99.0.1:8080",
+        # Under emulation, the CreateJob pod needs more than its 15 seconds, and the API server
+        # can need more than five minutes to restart.
+        "AIC_UPGRADE_IGNORE": "CreateJob",
+        "AIC_UPGRADE_TIMEOUT": "20m",
+    },
     "aic_kubeconfig": "/var/tmp/kubeconfig",
 }
 
@@ -195,7 +202,14 @@ def kubeadm():
             print(f"{stage.__name__}: not selected", flush=True)
             continue
         began = time.monotonic()
-        stage()
+        try:
+            stage()
+        except Exception:
+            if "KEEP_GUESTS" in os.environ:
+                traceback.print_exc()
+                print("The guests keep running until you interrupt the test.", flush=True)
+                signal.pause()
+            raise
         print(f"{stage.__name__}: {time.monotonic() - began:.0f} s", flush=True)
 
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Builds the guest disk WORK/base.img, and a Debian tree with QEMU in WORK/tools.
+# Builds the guest disk WORK/base.img, and a Debian tree with QEMU and etcd in WORK/tools.
 # The disk is a Debian server with SSH and GRUB. It contains no file of a bundle.
 #
 # Usage: image.sh WORK KUBERNETES_BIN...
@@ -19,7 +19,7 @@ if [ ! -d tools ]; then
   cp /etc/hosts rootfs/etc/hosts
   cp -a rootfs tools
 fi
-packages tools qemu-system-x86 qemu-utils
+packages tools qemu-system-x86 qemu-utils etcd-server etcd-client
 
 put /etc/initramfs-tools/conf.d/small <<<'MODULES=list'
 put /usr/share/initramfs-tools/modules.d/lab <<<$'virtio_pci\nvirtio_blk\next4'
@@ -75,7 +75,7 @@ inside rootfs systemctl enable fake-device-plugin
 } | put /etc/containerd/conf.d/99-nvidia.toml
 
 # Unpack the container images now, at native speed.
-python3 -B "$here/images.py" rootfs rootfs/images.tar "$@"
+python3 -B "$here/images.py" rootfs rootfs/images.tar tools/usr/bin "$@"
 unshare --net --mount --pid --fork chroot rootfs sh -ec '
   mount -t proc proc /proc
   printf "version = 2\ndisabled_plugins = [\"io.containerd.grpc.v1.cri\"]\n" >/tmp/import.toml
