@@ -115,7 +115,10 @@ fn plan(design: &mut Design, before: Option<&Compilation>) -> Arc<Topology> {
     let planned = before.filter(|before| {
         before.topology.rack_faults.is_empty() && design.is_planned_as(&before.design)
     });
-    planned.map_or_else(|| Arc::new(Topology::plan(design)), |before| before.topology.clone())
+    planned.map_or_else(
+        || Arc::new(Topology::plan_for_rules(design)),
+        |before| before.topology.clone(),
+    )
 }
 
 /// Runs the stages after elaboration: planning, rules, and then asserts, which can read the plan.

@@ -314,6 +314,18 @@ fn example_fabrics_round_trip_through_cable_lists() {
 }
 
 #[test]
+fn fabrics_share_a_list_without_a_fabric_column() {
+    let planned = bundle_of("atlas");
+    let list = planned["network/cables.csv"].replacen(",fabric,", ",note,", 1);
+    let fields = ["leaf             = qm9700", "leaf   = sn5610", "leaf   = oob_switch"];
+    let mut texts = with_file(&example("atlas"), "all.csv", &list);
+    for field in fields {
+        texts = with_edits(&texts, &[(field, &format!("cabling = \"all.csv\"\n{field}"))]);
+    }
+    assert_eq!(links(&build_bundle(&checked(&texts))), links(planned));
+}
+
+#[test]
 fn a_missing_trunk_is_oversubscription() {
     let texts =
         with_edits(&cabled_atlas(), &[("oversubscription = 1:1", "oversubscription = 7:8")]);

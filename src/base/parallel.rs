@@ -65,6 +65,30 @@ pub fn both<T: Sync, R: Send>(items: &[T; 2], work: impl Fn(&T) -> R + Sync) -> 
     std::array::from_fn(|_| results.next().expect("one result per item"))
 }
 
+/// Runs two jobs, in parallel if `is_worthwhile` is true and two CPUs are available. `local` always
+/// runs on the current thread. Without a second thread, it runs after `other`.
+pub(crate) fn join<A: Send, B>(
+    is_worthwhile: bool,
+    other: impl FnOnce() -> A + Send,
+    local: impl FnOnce() -> B,
+) -> (A, B) {
+    if !is_worthwhile || *PROCESSORS < 2 {
+        return (other(), local());
+    }
+    let other = Mutex::new(Some(other));
+    let run = || other.lock().unwrap_or_else(PoisonError::into_inner).take().map(|job| job());
+    std::thread::scope(|scope| {
+        let (a, b) = match std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, run) {
+            Ok(thread) => {
+                let b = local();
+                (thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), b)
+            }
+            Err(_) => (run(), local()),
+        };
+        (a.expect("the job runs exactly once"), b)
+    })
+}
+
 #[cfg(test)]
 mod tests {
     #[test]

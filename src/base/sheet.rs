@@ -56,10 +56,18 @@ pub(crate) fn first_rows(file: FileId, text: &str, limit: usize) -> Vec<Row> {
     std::iter::from_fn(|| reader.next_row().cloned()).take(limit).collect()
 }
 
-/// Splits a table into parts that can be parsed in parallel. A quoted cell can contain a newline,
-/// so a table with quotes remains one part.
+/// Splits a table into parts that can be parsed in parallel. If a quoted cell may contain a
+/// newline, the table remains one part.
 pub(crate) fn parts(file: FileId, text: &str) -> Vec<Place<'_>> {
-    let size = if text.contains('"') { text.len() } else { 1 << 18 };
+    const PART_BYTES: usize = 1 << 18;
+    let is_multiline = |(open, close): (usize, Option<usize>)| {
+        close.is_none_or(|close| text[open..close].contains('\n'))
+    };
+    // The CSV reader also starts a row after a bare CR.
+    let is_one_part = text.len() <= PART_BYTES
+        || text.contains("\r\"")
+        || quoted_cells(text, delimiter(text)).any(is_multiline);
+    let size = if is_one_part { text.len() } else { PART_BYTES };
     let (mut parts, mut start) = (Vec::new(), 0);
     while start < text.len() {
         let end = super::text::boundary(text, start + size);
@@ -203,26 +211,33 @@ pub(crate) fn decimal(text: &str) -> Option<f64> {
 
 /// Finds an opening quote that is not closed at the end of a cell, and so hides later rows.
 pub(crate) fn unclosed_quote(text: &str) -> Option<usize> {
-    let ends_cell = {
-        let delimiter = delimiter(text);
-        move |byte: u8| byte == delimiter || byte == b'\n'
+    let delimiter = delimiter(text);
+    let hides_rows = |open: usize, close: usize| {
+        let next = text[close + 1..].trim_start_matches(' ').bytes().next();
+        next.is_some_and(|byte| byte != delimiter && byte != b'\n')
+            && text[open..close].contains('\n')
+    };
+    quoted_cells(text, delimiter)
+        .find(|(open, close)| close.is_none_or(|close| hides_rows(*open, close)))
+        .map(|(open, _)| open)
+}
+
+/// The offsets of the opening and closing quote of each quoted cell.
+fn quoted_cells(text: &str, delimiter: u8) -> impl Iterator<Item = (usize, Option<usize>)> {
+    let starts_cell = move |index: &usize| {
+        text[..*index].bytes().next_back().is_none_or(|byte| byte == delimiter || byte == b'\n')
     };
     let mut quotes = text.match_indices('"').map(|(index, _)| index).peekable();
-    while let Some(open) =
-        quotes.find(|index| text[..*index].bytes().next_back().is_none_or(ends_cell))
-    {
-        let close = loop {
-            let Some(index) = quotes.next() else { return Some(open) };
+    std::iter::from_fn(move || {
+        let open = quotes.find(starts_cell)?;
+        // Two consecutive quotes are an escaped quote.
+        while let Some(index) = quotes.next() {
             if quotes.next_if_eq(&(index + 1)).is_none() {
-                break index;
+                return Some((open, Some(index)));
             }
-        };
-        let next = text[close + 1..].trim_start_matches(' ').bytes().next();
-        if text[open..close].contains('\n') && !next.is_none_or(ends_cell) {
-            return Some(open);
         }
-    }
-    None
+        Some((open, None))
+    })
 }
 
 /// The message for [`unclosed_quote`].
@@ -260,6 +275,21 @@ pub(crate) fn spans_of(rows: &[Row], columns: &[usize]) -> Vec<Span> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn parts_have_the_same_rows_as_the_whole_table() {
+        let cases = [("\"x,\"\"y\"", true), ("19\" rack", true), ("\"x\ny\"", false)];
+        for (cell, is_split) in cases {
+            let text = format!("a,{cell},{}\n", "z".repeat(1000)).repeat(600);
+            let (parts, mut cells) = (parts(FileId(0), &text), Vec::new());
+            assert_eq!(parts.len() > 1, is_split, "{cell}");
+            for mut reader in parts.into_iter().map(|part| RowReader::new(part, b',')) {
+                cells.extend(std::iter::from_fn(|| Some(reader.next_row()?.cells.clone())));
+            }
+            let whole: Vec<_> = rows(FileId(0), &text).into_iter().map(|row| row.cells).collect();
+            assert_eq!((cells.len(), cells == whole), (600, true), "{cell}");
+        }
+    }
 
     #[test]
     fn cell_spans_cover_cell_text() {

@@ -1,6 +1,7 @@
 //! Parses a cable list into rows with two ends each. Device and port names are resolved later, when
 //! the fabric is planned.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::File;
@@ -29,14 +30,23 @@ pub fn read(
             .chain(side.location.into_iter().flat_map(<[usize; 2]>::from))
     });
     let (header, columns, delimiter) =
-        (&rows[head], Vec::from_iter(ends), sheet::delimiter(&file.text));
+        (&rows[head], BTreeSet::from_iter(ends), sheet::delimiter(&file.text));
+    let bytes = file.text.as_bytes();
+    let is_delimiter = |at: u32| bytes.get(at as usize) == Some(&delimiter);
     let mut parts = parallel::each(&sheet::parts(file.id, &file.text), 2, |text| {
         let mut reader = RowReader::new(text.clone(), delimiter);
         let mut part = Part { cables: vec![Vec::new(); ids.len()], ..Part::default() };
         while let Some(row) = reader.next_row() {
             if row.at.start > header.at.start {
-                let cells = columns.iter().filter_map(|column| row.cells.get(*column));
-                part.shown.extend(cells.map(|cell| cell.at));
+                for cell in columns.iter().filter_map(|column| row.cells.get(*column)) {
+                    // Adjacent cells share one span, which saves memory.
+                    match part.shown.last_mut() {
+                        Some(last) if last.end + 1 == cell.at.start && is_delimiter(last.end) => {
+                            last.end = cell.at.end;
+                        }
+                        _ => part.shown.push(cell.at),
+                    }
+                }
                 if layout.is_cable(row, header) {
                     part.add(design, ids, &layout, row);
                 }
@@ -48,19 +58,23 @@ pub fn read(
     file.show(shown.chain([header.at]).collect());
     errors.extend(parts.iter_mut().flat_map(|part| std::mem::take(&mut part.errors)));
     let has_errors = !errors.is_empty();
-    let of_fabric = |(index, id): (usize, &FabricId)| {
-        let count = parts.iter().map(|part| part.cables[index].len()).sum();
-        if count == 0 && !has_errors {
-            let message =
-                format!("{} lists no cables for fabric `{}`", file.path, design.fabrics[*id].name);
-            let help = "add one row per cable, or remove `cabling`";
-            errors.push(RowFault::new(header.at, message, help));
-        }
-        // An iterator of known length fills the slice without a temporary vector.
-        let mut cables = parts.iter_mut().flat_map(|part| std::mem::take(&mut part.cables[index]));
-        (0..count).map(|_| cables.next().expect("the rows were counted")).collect()
+    let of_fabric = |index: usize| {
+        Vec::from_iter(parts.iter_mut().map(|part| std::mem::take(&mut part.cables[index])))
     };
-    Ok(ids.iter().enumerate().map(of_fabric).collect())
+    let cables = parallel::consume((0..ids.len()).map(of_fabric).collect(), concatenate);
+    for (id, _) in ids.iter().zip(&cables).filter(|(_, rows)| rows.is_empty() && !has_errors) {
+        let message =
+            format!("{} lists no cables for fabric `{}`", file.path, design.fabrics[*id].name);
+        let help = "add one row per cable, or remove `cabling`";
+        errors.push(RowFault::new(header.at, message, help));
+    }
+    Ok(cables)
+}
+
+fn concatenate(parts: Vec<Vec<CableRow>>) -> Arc<[CableRow]> {
+    let (count, mut cables) = (parts.iter().map(Vec::len).sum(), parts.into_iter().flatten());
+    // An iterator of known length fills the slice without a temporary vector.
+    (0..count).map(|_: usize| cables.next().expect("the rows were counted")).collect()
 }
 
 /// The results from consecutive rows of a list.

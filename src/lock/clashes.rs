@@ -1,7 +1,6 @@
 //! Finds devices that share a name, IP address, rack unit or port. This happens if two Git branches
 //! allocate the same free value, or if the design assigns a reserved value.
 
-use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 use std::hash::BuildHasher as _;
 use std::net::IpAddr;
@@ -21,7 +20,7 @@ pub struct Clash {
 
 /// Returns the first conflict of each device with an earlier device.
 pub fn clashes(lock: &Lock) -> Vec<Clash> {
-    let fabrics = lock.fabrics();
+    let fabrics = FxHashMap::from_iter(lock.fabrics());
     let of = |path, device| assignments(path, device).chain(bonds(device, &fabrics));
     // A lock rarely has conflicts, and sorting hashes is much faster than building a map.
     let hashes = parallel::each(&Vec::from_iter(&lock.things), 500, |&(path, device)| {
@@ -98,7 +97,7 @@ fn assignments<'a>(
 /// A host's bond ID on each of its leaves.
 fn bonds<'a>(
     device: &'a LockedDevice,
-    fabrics: &BTreeMap<&str, &str>,
+    fabrics: &FxHashMap<&str, &str>,
 ) -> impl Iterator<Item = Assignment<'a>> {
     device.cables.values().take_while(|_| !device.bonds.is_empty()).filter_map(|to| {
         let bond = *device.bonds.get(*fabrics.get(&*to.device)?)?;

@@ -18,7 +18,7 @@ use crate::topology::{Tier, Topology, racks};
 /// The minimum number of devices for using threads.
 const PARALLEL_THRESHOLD: usize = 500;
 
-/// Builds the lock that records a plan's assignments.
+/// Builds the lock that records a plan's assignments. `topology` must be the plan of `design`.
 pub fn of_plan(design: &Design, topology: &Topology) -> Lock {
     let mut devices = placements(design, topology);
     add_routing(design, topology, &mut devices);
@@ -111,6 +111,9 @@ impl Entries<'_> {
     }
 
     fn has_cable(&mut self, locked: &LockedDevice, index: u32) -> bool {
+        if self.topology.as_locked.get(index as usize) == Some(&true) {
+            return self.pair(index).is_none();
+        }
         let link = &self.topology.links[index as usize];
         let (near, far_device, far) = self.names.of(link);
         locked.cables.get(&*near).is_some_and(|Plug { device, port, cable, made, pair }| {

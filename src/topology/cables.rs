@@ -76,6 +76,7 @@ pub fn measure(design: &Design, topology: &mut Topology) {
     }
     topology.too_long = out;
     topology.links = links;
+    topology.as_locked = locked.iter().map(|cable| cable.is_some_and(|c| c.is_as_locked)).collect();
     number_cables(design, topology, &locked);
 }
 
@@ -466,6 +467,8 @@ struct Installed {
     medium: Option<Medium>,
     centimetres: Option<u32>,
     number: Option<u32>,
+    /// See [`Topology::as_locked`].
+    is_as_locked: bool,
 }
 
 /// Returns the installed cable of each link, or an empty list if there are none. A cable list takes
@@ -475,6 +478,9 @@ fn installed_cables(design: &Design, topology: &Topology) -> Vec<Option<Installe
         return Vec::new();
     }
     let locked = parallel::parts(&topology.links, 20_000, |links| {
+        if !design.lock.exists {
+            return vec![None; links.len()];
+        }
         let mut names = LinkNames::new(design, topology);
         // The links of a device are mostly consecutive, and finding its entry is slow.
         let (mut owner, mut entry) = (None, None);
@@ -482,10 +488,11 @@ fn installed_cables(design: &Design, topology: &Topology) -> Vec<Option<Installe
             if owner.replace(Owner::of(link.a)) != owner {
                 entry = Owner::of(link.a).standing(design, topology);
             }
-            let plug = locked_cable(entry?, link, &mut names)?;
+            let (plug, is_same_port) = locked_cable(entry?, link, &mut names)?;
             let medium = plug.made.as_ref().and_then(|(medium, _)| Medium::named(medium));
             let centimetres = plug.made.as_ref().map(|(_, length)| *length);
-            Some(Installed { medium, centimetres, number: Some(plug.cable) })
+            let is_as_locked = is_same_port && medium.is_some() && plug.pair.is_none();
+            Some(Installed { medium, centimetres, number: Some(plug.cable), is_as_locked })
         };
         links.iter().map(installed).collect::<Vec<_>>()
     });
@@ -497,23 +504,26 @@ fn installed_cables(design: &Design, topology: &Topology) -> Vec<Option<Installe
             medium: medium.or_else(|| locked?.medium),
             centimetres: listed.centimetres.or_else(|| locked?.centimetres),
             number: listed.number.or_else(|| locked?.number),
+            is_as_locked: false,
         });
     }
     all
 }
 
-/// Returns the lock entry of a link if both of its ends are unchanged.
+/// Returns the lock entry of a link if both of its ends are unchanged, and whether the lower port
+/// still has the same name.
 fn locked_cable<'a>(
     entry: &'a LockedDevice,
     link: &LinkPlan,
     names: &mut LinkNames,
-) -> Option<&'a Plug> {
+) -> Option<(&'a Plug, bool)> {
     let cables = &entry.cables;
     let (port, device, far) = names.of(link);
     let same_far_end = |plug: &&Plug| plug.device == device && plug.port == *far;
     // Replacement hardware may use a different port name for the same cable.
     let taken_over = || cables.values().find(same_far_end).filter(|_| link.a.switch().is_none());
-    cables.get(&*port).filter(same_far_end).or_else(taken_over)
+    let same = cables.get(&*port).filter(same_far_end);
+    Some((same.or_else(taken_over)?, same.is_some()))
 }
 
 /// Returns each fabric's highest locked cable number, including cables of removed devices.
@@ -522,13 +532,17 @@ fn last_labels(design: &Design) -> Table<Fabric, u32> {
         names_of(&design.lock, fabric.at.path()).into_iter().map(move |name| (name, id))
     });
     let fabrics: FxHashMap<&str, FabricId> = switches.collect();
-    let mut last = design.fabrics.map(|_| 0);
-    for plug in design.lock.things.values().flat_map(|locked| locked.cables.values()) {
-        if let Some(fabric) = fabrics.get(&*plug.device) {
-            last[*fabric] = last[*fabric].max(plug.cable);
+    let parts = parallel::parts(&Vec::from_iter(design.lock.things.values()), 5000, |devices| {
+        let mut last = design.fabrics.map(|_| 0);
+        for plug in devices.iter().flat_map(|locked| locked.cables.values()) {
+            if let Some(fabric) = fabrics.get(&*plug.device) {
+                last[*fabric] = last[*fabric].max(plug.cable);
+            }
         }
-    }
-    last
+        last
+    });
+    let last = |id: FabricId| parts.iter().map(|part| part[id]).max().unwrap_or(0);
+    design.fabrics.ids().into_iter().map(last).collect()
 }
 
 fn count_up(number: &mut u32) -> u32 {

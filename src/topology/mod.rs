@@ -22,7 +22,7 @@ pub mod storage;
 use std::net::IpAddr;
 use std::sync::OnceLock;
 
-use crate::base::Table;
+use crate::base::{Table, parallel};
 use crate::design::Gateway;
 use crate::design::{
     Design, Device, DeviceKind, Fabric, FabricId, Host, HostId, NetworkId, PortRef, Rack,
@@ -70,6 +70,9 @@ pub struct Topology {
     fresh: OnceLock<Box<Topology>>,
     /// The plan as lock entries, computed on first use.
     pub(crate) as_lock: OnceLock<crate::design::Lock>,
+    /// Whether each link is known to equal its entry in the lock file, which has no link address.
+    /// Empty without a lock file.
+    pub(crate) as_locked: Vec<bool>,
     graphs: Table<System, DeviceGraph>,
     /// Each host's indices into `addresses`.
     host_addresses: Table<Host, Vec<u32>>,
@@ -104,6 +107,17 @@ impl Topology {
         topology
     }
 
+    /// Like [`Topology::plan`], but also prepares [`Topology::afresh`] on another thread, because a
+    /// rule needs it for every locked design.
+    pub(crate) fn plan_for_rules(design: &Design) -> Self {
+        if !design.lock.exists || design.hosts.len() < fabric::MIN_PARALLEL_HOSTS {
+            return Self::plan(design);
+        }
+        let (fresh, topology) =
+            parallel::join(true, || Self::without_lock(design), || Self::plan(design));
+        Self { fresh: Box::new(fresh).into(), ..topology }
+    }
+
     fn number_routed(&mut self, design: &Design) {
         for fabric in design.fabrics.ids() {
             let numbered = routing::number(design, self, fabric).transpose();
@@ -134,13 +148,15 @@ impl Topology {
 
     /// Returns the fabrics and cables as they would be planned without the lock file.
     pub fn afresh(&self, design: &Design) -> &Self {
-        self.fresh.get_or_init(|| {
-            let (mut design, mut fresh) = (design.clone(), Box::<Self>::default());
-            design.lock = Default::default();
-            design.hosts.iter_mut().for_each(|host| host.standing = None);
-            fresh.cable(&design);
-            fresh
-        })
+        self.fresh.get_or_init(|| Box::new(Self::without_lock(design)))
+    }
+
+    fn without_lock(design: &Design) -> Self {
+        let (mut design, mut fresh) = (design.clone(), Self::default());
+        design.lock = Default::default();
+        design.hosts.iter_mut().for_each(|host| host.standing = None);
+        fresh.cable(&design);
+        fresh
     }
 
     fn cable(&mut self, design: &Design) {

@@ -26,10 +26,13 @@ fn check(cx: &Context, report: &mut Report) {
     if !cx.design.lock.exists || !cx.whole {
         return;
     }
-    let locked = by_declaration(
-        cx.design.lock.things.iter().flat_map(|(path, device)| declarations_of(path, device)),
-    );
-    let now = by_declaration(Kind::all(cx.design).map(|(kind, at)| (kind, at.path())));
+    let devices = cx.design.lock.things.iter();
+    let locked = devices.flat_map(|(path, device)| declarations_of(path, device));
+    let now: FxHashSet<_> = Kind::all(cx.design).map(|(kind, at)| (kind, at.path())).collect();
+    if locked.clone().all(|instance| now.contains(&instance)) {
+        return;
+    }
+    let (locked, now) = (by_declaration(locked.collect()), by_declaration(now));
     let mut gone: Vec<_> = locked.iter().filter(|(old, _)| !now.contains_key(old)).collect();
     for ((kind, new), paths) in now.iter().filter(|(new, _)| !locked.contains_key(new)) {
         let similar = gone.iter().position(|((other, old), old_paths)| {
@@ -46,7 +49,7 @@ fn check(cx: &Context, report: &mut Report) {
 fn declarations_of<'a>(
     path: &'a str,
     device: &'a LockedDevice,
-) -> impl Iterator<Item = (Kind, &'a str)> {
+) -> impl Iterator<Item = (Kind, &'a str)> + Clone {
     let networks = device.addresses.keys().map(|key| (Kind::Network, LockedDevice::network(key)));
     let owners = match device.rack.as_deref() {
         Some(rack) => {
@@ -59,9 +62,9 @@ fn declarations_of<'a>(
     owners.into_iter().filter_map(|(kind, path)| Some((kind, path?))).chain(networks)
 }
 
-fn by_declaration<'a>(all: impl Iterator<Item = (Kind, &'a str)>) -> Declarations<'a> {
+fn by_declaration(all: FxHashSet<(Kind, &str)>) -> Declarations<'_> {
     let mut out = Declarations::new();
-    for (kind, path) in all.collect::<FxHashSet<_>>() {
+    for (kind, path) in all {
         out.entry((kind, declared(path))).or_default().insert(path);
     }
     out

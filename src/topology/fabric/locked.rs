@@ -6,12 +6,15 @@ use super::super::names::{host_port, management_interface, pdu_path};
 use super::super::ports::{Fit, Ports, Slot, slot_of};
 use super::attach::{Attached, AttachedPorts};
 pub use super::locked_plane::{LockedPlane, Place};
+use super::locked_ports::LockedPorts;
 use super::{End, Switch, SwitchId, Tier};
 use crate::base::{Table, parallel};
-use crate::design::{Design, Fabric, FabricId, Lock, LockedDevice, Plug, Shape, SwitchModel};
+use crate::design::{
+    Design, Fabric, FabricId, Lock, LockedDevice, Plug, PortRef, Shape, SwitchModel,
+};
 
-/// The minimum number of locked devices for using threads.
-const PARALLEL_DEVICES: usize = 5000;
+/// The minimum number of locked switches for using threads.
+const PARALLEL_SWITCHES: usize = 500;
 
 /// Returns the locked cable at a link end.
 pub fn plug<'a>(
@@ -22,13 +25,7 @@ pub fn plug<'a>(
 ) -> Option<&'a Plug> {
     match end {
         End::Host(port) => {
-            let host = &design.hosts[port.host];
-            let cables = &host.standing.as_ref()?.cables;
-            let name = host_port(&host.system, port);
-            match plane {
-                Some(plane) => cables.get(&format!("{name}p{plane}")),
-                None => cables.get(&name),
-            }
+            design.hosts[port.host].standing.as_ref()?.cables.get(&port_key(design, port, plane))
         }
         End::SwitchManagement(id) => {
             let switch = &switches[id];
@@ -40,6 +37,12 @@ pub fn plug<'a>(
         }
         End::Switch(..) => None,
     }
+}
+
+/// The name of a host port in the lock file.
+fn port_key(design: &Design, port: PortRef, plane: Option<i64>) -> String {
+    let name = host_port(&design.hosts[port.host].system, port);
+    plane.map(|plane| format!("{name}p{plane}")).unwrap_or(name)
 }
 
 /// Returns the plane suffix for port names, or `None` for a single-plane fabric.
@@ -56,10 +59,28 @@ pub fn find(
     attached: &AttachedPorts,
     switches: &Table<Switch>,
 ) -> Option<LockedPlane> {
+    find_plane(design, &LockedPorts::new(&design.lock), id, attached, switches)
+}
+
+/// Like [`find`], but uses an index that all fabrics share.
+pub(super) fn find_plane(
+    design: &Design,
+    locked: &LockedPorts,
+    id: FabricId,
+    attached: &AttachedPorts,
+    switches: &Table<Switch>,
+) -> Option<LockedPlane> {
     let fabric = &design.fabrics[id];
     let leaves = LockedLeaves::from_lock(&design.lock, fabric)?;
-    let mut plane = LockedPlane::new(&design.lock, fabric, &leaves);
-    let plug_of = |port: &Attached| plug(design, switches, port.end, named_plane(fabric, 0));
+    let mut plane = LockedPlane::new(&design.lock, locked, fabric, &leaves);
+    // Hosts of the same system have the same port names.
+    let (mut keys, first) = (FxHashMap::default(), named_plane(fabric, 0));
+    let mut plug_of = |port: &Attached| {
+        let End::Host(port) = port.end else { return plug(design, switches, port.end, first) };
+        let host = &design.hosts[port.host];
+        let key = keys.entry((host.system.id, port.device, port.port));
+        host.standing.as_ref()?.cables.get(key.or_insert_with(|| port_key(design, port, first)))
+    };
     let fits = plane.take_all(&leaves, attached.ports.iter().map(|port| (plug_of(port), port)));
     plane.take_over(design, fabric, &leaves, attached);
     let is_cabled = plane.up > 0 || plane.things.iter().any(|count| *count > 0);
@@ -108,26 +129,9 @@ pub fn names_of<'a>(lock: &'a Lock, fabric: &str) -> FxHashSet<&'a str> {
 
 /// Returns the ports of the named switches that are used by either end of a locked cable.
 pub fn plugged<'a>(lock: &'a Lock, names: &FxHashSet<&'a str>) -> FxHashMap<&'a str, Vec<&'a str>> {
-    let mut ports: FxHashMap<&str, Vec<&str>> = FxHashMap::default();
-    if names.is_empty() {
-        return ports;
-    }
-    let ends =
-        parallel::parts(&Vec::from_iter(lock.things.values()), PARALLEL_DEVICES, |devices| {
-            let mut ends: Vec<(&str, &str)> = Vec::new();
-            for locked in devices {
-                let name = locked.name.as_deref().and_then(|name| names.get(name));
-                for (port, plug) in &locked.cables {
-                    ends.extend(name.map(|name| (*name, &**port)));
-                    ends.extend(names.get(&*plug.device).map(|name| (*name, &*plug.port)));
-                }
-            }
-            ends
-        });
-    for (name, port) in ends.into_iter().flatten() {
-        ports.entry(name).or_default().push(port);
-    }
-    ports
+    let locked = LockedPorts::new(lock);
+    let all = names.iter().map(|name| (*name, locked.of(name).to_vec()));
+    all.filter(|(_, ports)| !ports.is_empty()).collect()
 }
 
 impl LockedPlane {
@@ -137,7 +141,7 @@ impl LockedPlane {
     }
 
     /// Creates a plane whose locked leaf ports are reserved but not yet allocated.
-    fn new(lock: &Lock, fabric: &Fabric, leaves: &LockedLeaves) -> Self {
+    fn new(lock: &Lock, locked: &LockedPorts, fabric: &Fabric, leaves: &LockedLeaves) -> Self {
         let names = names_of(lock, fabric.at.path());
         let mut plane = Self {
             places: Vec::new(),
@@ -147,26 +151,12 @@ impl LockedPlane {
             up: upper_switches(leaves.all[0], &names).count() as i64,
             pods: pods(leaves, &names),
         };
-        lock.things.values().for_each(|locked| plane.reserve(locked, leaves));
-        plane
-    }
-
-    /// Reserves the leaf ports at both ends of a device's cables.
-    fn reserve(&mut self, locked: &LockedDevice, leaves: &LockedLeaves) {
-        let leaf_index = locked.name.as_deref().and_then(|name| leaves.numbers.get(name));
-        let mut counted = Vec::new();
-        for (port, plug) in &locked.cables {
-            if let Some(leaf) = leaf_index {
-                self.leaves[*leaf as usize].keep(leaves.model, port);
-            }
-            if let Some(leaf) = leaves.numbers.get(&*plug.device) {
-                self.leaves[*leaf as usize].keep(leaves.model, &plug.port);
-                if !counted.contains(&leaf) {
-                    counted.push(leaf);
-                    self.things[*leaf as usize] += 1;
-                }
-            }
+        for (name, leaf) in &leaves.numbers {
+            let ports = &mut plane.leaves[*leaf as usize];
+            locked.of(name).iter().for_each(|port| ports.keep(leaves.model, port));
+            plane.things[*leaf as usize] = locked.devices_of(name);
         }
+        plane
     }
 
     /// Allocates the leaf ports of locked cables. Returns whether at least half of the cables still
@@ -257,7 +247,7 @@ impl Trunks {
     ) -> Self {
         let above: FxHashMap<&str, SwitchId> =
             upper.iter().map(|id| (&*switches[*id].name, *id)).collect();
-        let links = parallel::each(lower, PARALLEL_DEVICES / 10, |id| {
+        let links = parallel::each(lower, PARALLEL_SWITCHES, |id| {
             let cables =
                 lock.get(&switches[*id].path).into_iter().flat_map(|locked| &locked.cables);
             let link = |(port, plug): (&String, &Plug)| {

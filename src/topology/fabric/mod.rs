@@ -10,6 +10,8 @@ mod free_ports;
 mod groups;
 pub mod locked;
 mod locked_plane;
+mod locked_ports;
+mod part;
 pub mod size;
 mod uplink;
 mod wire;
@@ -26,6 +28,8 @@ use crate::design::{
 };
 pub(super) use attach::management_ports;
 use attach::{Attached, AttachedPorts};
+use locked_ports::LockedPorts;
+use part::Part;
 use size::Sizes;
 
 /// A tier of switches.
@@ -326,21 +330,38 @@ impl FabricPlan {
 /// switches.
 pub fn plan_all(design: &Design, topology: &mut Topology) {
     topology.fabrics = design.fabrics.map(|_| FabricPlan::default());
+    let locked = LockedPorts::new(&design.lock);
     for management in [false, true] {
-        plan_batch(design, topology, valid_fabrics(design, management));
+        plan_batch(design, &locked, topology, valid_fabrics(design, management));
     }
     join_fabrics(design, topology);
     count_free_ports(topology);
 }
 
-/// Plans independent fabrics. They are sized in parallel, then their switches and links are
-/// numbered sequentially.
-fn plan_batch(design: &Design, topology: &mut Topology, ids: Vec<FabricId>) {
-    let sized = size_all(design, &ids, &topology.switches);
-    let links = ids.iter().zip(&sized).map(|(id, sized)| link_count(&design.fabrics[*id], sized));
-    topology.links.reserve_exact(links.sum());
-    for (id, sized) in ids.into_iter().zip(sized) {
-        topology.fabrics[id] = plan(design, topology, id, sized);
+/// Minimum host count for planning each fabric on a separate thread.
+pub(super) const MIN_PARALLEL_HOSTS: usize = 1000;
+
+/// Plans fabrics in parallel, then numbers their switches and links sequentially.
+fn plan_batch(design: &Design, locked: &LockedPorts, topology: &mut Topology, ids: Vec<FabricId>) {
+    let threshold = if design.hosts.len() < MIN_PARALLEL_HOSTS { usize::MAX } else { 2 };
+    let parts = parallel::each(&ids, threshold, |id| plan(design, locked, topology, *id));
+    topology.links.reserve_exact(parts.iter().map(|(_, part)| part.links.len()).sum());
+    topology.listed.reserve(parts.iter().map(|(_, part)| part.listed.len()).sum());
+    let known = topology.switches.len();
+    for (id, (mut fabric_plan, mut part)) in ids.into_iter().zip(parts) {
+        let (fabric, added) = (&design.fabrics[id], &topology.switches.rows()[known..]);
+        // A cable list is read differently once the switches of the earlier fabrics are known.
+        if !fabric.rows.is_empty()
+            && !added.is_empty()
+            && (fabric.management || part.mentions(added))
+        {
+            (fabric_plan, part) = plan(design, locked, topology, id);
+        }
+        let (switches, links) = (topology.switches.next(), topology.links.len());
+        part.append_to(design, topology);
+        fabric_plan.switches = Ids { first: switches, end: topology.switches.next() };
+        fabric_plan.links = links..topology.links.len();
+        topology.fabrics[id] = fabric_plan;
     }
 }
 
@@ -360,11 +381,6 @@ fn valid_fabrics(design: &Design, management: bool) -> Vec<FabricId> {
         .collect()
 }
 
-fn link_count(fabric: &Fabric, sized: &SizingResult) -> usize {
-    let Some(Ok((attached, sizes))) = sized else { return 0 };
-    sizes.links(attached) * fabric.planes as usize + fabric.manager.len()
-}
-
 /// Wires the uplinks between fabrics.
 fn join_fabrics(design: &Design, topology: &mut Topology) {
     for (id, fabric) in design.fabrics.with_ids() {
@@ -378,46 +394,23 @@ fn join_fabrics(design: &Design, topology: &mut Topology) {
     }
 }
 
-/// Minimum host count for sizing each fabric on a separate thread.
-const MIN_PARALLEL_HOSTS: usize = 1000;
-
-/// A fabric's attached ports and switch counts. `None` if the fabric has no switches to size.
-type SizingResult = Option<Result<(AttachedPorts, Sizes), Fault>>;
-
-fn size_all(design: &Design, ids: &[FabricId], switches: &Table<Switch>) -> Vec<SizingResult> {
-    let threshold = if design.hosts.len() < MIN_PARALLEL_HOSTS { usize::MAX } else { 2 };
-    parallel::each(ids, threshold, |id| size_one(design, *id, switches))
-}
-
-fn size_one(design: &Design, id: FabricId, switches: &Table<Switch>) -> SizingResult {
-    let fabric = &design.fabrics[id];
-    if !fabric.is_planned() || !fabric.rows.is_empty() {
-        return None;
-    }
-    Some(attach::attached(design, id, switches).and_then(|mut attached| {
-        attached.stand = locked::find(design, id, &attached, switches);
-        let sizes = size::sizes(fabric, &attached)?;
-        Ok((attached, sizes))
-    }))
-}
-
-fn plan(design: &Design, topology: &mut Topology, id: FabricId, sized: SizingResult) -> FabricPlan {
-    let (switches, links) = (topology.switches.next(), topology.links.len());
-    let plan = match sized {
-        None if design.fabrics[id].is_planned() => as_built::plan(design, topology, id),
-        None if design.fabrics[id].topology == crate::design::Shape::Direct => {
-            Ok(direct(design, topology, id))
-        }
-        None => Ok(without_switches(design, &design.fabrics[id])),
-        Some(sized) => {
-            sized.map(|(attached, sizes)| wired(design, topology, id, &attached, &sizes))
-        }
+fn plan(
+    design: &Design,
+    locked: &LockedPorts,
+    topology: &Topology,
+    id: FabricId,
+) -> (FabricPlan, Part) {
+    let (fabric, mut part) = (&design.fabrics[id], Part::default());
+    let plan = if fabric.is_planned() && fabric.rows.is_empty() {
+        generated(design, locked, &topology.switches, id, &mut part)
+    } else if fabric.is_planned() {
+        as_built::import(design, topology, id, &mut part)
+    } else if fabric.topology == crate::design::Shape::Direct {
+        Ok(direct(design, id, &mut part))
+    } else {
+        Ok(without_switches(design, fabric))
     };
-    let mut plan =
-        plan.unwrap_or_else(|error| FabricPlan { fault: Some(error), ..FabricPlan::default() });
-    plan.switches = Ids { first: switches, end: topology.switches.next() };
-    plan.links = links..topology.links.len();
-    plan
+    (plan.unwrap_or_else(|error| FabricPlan { fault: Some(error), ..FabricPlan::default() }), part)
 }
 
 /// Plans a fabric whose switches are built into racks or managed by a cloud provider.
@@ -429,31 +422,35 @@ fn without_switches(design: &Design, fabric: &Fabric) -> FabricPlan {
 }
 
 /// Plans two directly connected hosts.
-fn direct(design: &Design, topology: &mut Topology, id: FabricId) -> FabricPlan {
+fn direct(design: &Design, id: FabricId, part: &mut Part) -> FabricPlan {
     let fabric = &design.fabrics[id];
     let mut plan = FabricPlan { max_hops: 1, ..attach::managed(design, fabric) };
     for (a, b) in fabric.direct_cables() {
         let rates = [a, b].into_iter().filter_map(|port| Some(design.nic_port(port)?.rate));
         let rate = rates.chain(fabric.link_rate).map(ports::mbps).min().unwrap_or(0);
         wire::count(&mut plan.cables, "host", "host", (rate, 1));
-        topology.links.push(wire::link(id, 0, End::Host(a), End::Host(b), rate));
+        part.links.push(wire::link(id, 0, End::Host(a), End::Host(b), rate));
     }
     FabricPlan { bisection: Some(plan.injection), ..plan }
 }
 
-/// Plans a sized fabric and adds its switches and links to `topology`.
-fn wired(
+/// Sizes and wires a fabric that has no cable list. `managed` has the switches of other fabrics.
+fn generated(
     design: &Design,
-    topology: &mut Topology,
+    locked: &LockedPorts,
+    managed: &Table<Switch>,
     id: FabricId,
-    attached: &AttachedPorts,
-    sizes: &Sizes,
-) -> FabricPlan {
+    part: &mut Part,
+) -> Result<FabricPlan, Fault> {
+    let (fabric, mut attached) = (&design.fabrics[id], attach::attached(design, id, managed)?);
+    attached.stand = locked::find_plane(design, locked, id, &attached, managed);
+    let sizes = size::sizes(fabric, &attached)?;
     let mut plan = FabricPlan::default();
-    plan.set_metrics(&design.fabrics[id], attached, sizes);
-    plan.set_units(design, &design.fabrics[id], attached, sizes);
-    plan.fault = wire::planes(design, topology, id, &mut plan, attached, sizes).err();
-    plan
+    plan.set_metrics(fabric, &attached, &sizes);
+    plan.set_units(design, fabric, &attached, &sizes);
+    part.links.reserve(sizes.links(&attached) * fabric.planes as usize + fabric.manager.len());
+    plan.fault = wire::planes(design, locked, id, (&mut plan, part), &attached, &sizes).err();
+    Ok(plan)
 }
 
 impl FabricPlan {

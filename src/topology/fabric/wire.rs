@@ -4,42 +4,42 @@
 use crate::topology::fabric::SwitchId;
 use std::sync::Arc;
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashSet;
 
-use super::super::Topology;
 use super::super::ports::{self, Fit, Mbps, Ports, Runs, Slot, slot_of};
 use super::attach::{Attached, AttachedPorts};
 use super::locked::{self, Trunks, Uppers};
+use super::locked_ports::LockedPorts;
+use super::part::Part;
 use super::size::{Cores, Pod, Sizes};
 use super::{CableCounts, End, FabricPlan, Fault, LinkPlan, Medium, Switch, Tier, fit, groups};
+use crate::base::Table;
 use crate::design::{Design, Fabric, FabricId, Lock, LockedDevice, NO_LOCK, PortRef, SwitchModel};
 
 /// Wires all planes.
 pub fn planes(
     design: &Design,
-    topology: &mut Topology,
+    locked_ports: &LockedPorts,
     id: FabricId,
-    plan: &mut FabricPlan,
+    (plan, part): (&mut FabricPlan, &mut Part),
     attached: &AttachedPorts,
     sizes: &Sizes,
 ) -> Result<(), Fault> {
     let fabric = &design.fabrics[id];
     let lock = if attached.stand.is_some() { &design.lock } else { &NO_LOCK };
     let locked_names = locked::names_of(lock, fabric.at.path());
-    let locked_ports = locked::plugged(lock, &locked_names);
-    let next_pair = design.lock.next_pair();
     let mut wirer = Wirer {
         design,
         fabric,
         id,
-        topology,
+        switches: &mut part.switches,
+        links: &mut part.links,
         plan,
         sizes,
         plane: 0,
         lock,
         locked_names,
         locked_ports,
-        next_pair,
     };
     for plane in 0..fabric.planes {
         wirer.plane = plane;
@@ -52,7 +52,8 @@ struct Wirer<'a> {
     design: &'a Design,
     fabric: &'a Fabric,
     id: FabricId,
-    topology: &'a mut Topology,
+    switches: &'a mut Table<Switch>,
+    links: &'a mut Vec<LinkPlan>,
     plan: &'a mut FabricPlan,
     sizes: &'a Sizes,
     /// The plane that is being wired.
@@ -61,10 +62,7 @@ struct Wirer<'a> {
     lock: &'a Lock,
     /// The names of the fabric's locked switches.
     locked_names: FxHashSet<&'a str>,
-    /// The cabled ports of each locked switch.
-    locked_ports: FxHashMap<&'a str, Vec<&'a str>>,
-    /// The first pair number after those in the lock file.
-    next_pair: u32,
+    locked_ports: &'a LockedPorts<'a>,
 }
 
 impl<'a> Wirer<'a> {
@@ -105,12 +103,10 @@ impl<'a> Wirer<'a> {
     /// Adds the switches of a tier and returns the first ID.
     fn add_switches(&mut self, tier: Tier) -> Result<SwitchId, Fault> {
         let (model, count) = (self.model(tier)?, self.sizes.count(tier));
-        let first = self.topology.switches.next();
+        let first = self.switches.next();
         let numbers = self.numbers(tier, count);
-        let new = numbers.into_iter().zip(first.index()..);
-        let new = new.map(|(n, index)| self.switch(tier, model, n, index as u32));
-        let new: Vec<Switch> = new.collect();
-        self.topology.switches.extend(new);
+        let new: Vec<Switch> = numbers.into_iter().map(|n| self.switch(tier, model, n)).collect();
+        self.switches.extend(new);
         self.plan.add_switches(tier, model, count);
         Ok(first)
     }
@@ -134,8 +130,7 @@ impl<'a> Wirer<'a> {
     /// Returns the next number after all locked and planned switches of a tier.
     fn first_free(&self, tier: Tier) -> i64 {
         let locked = (0..self.fabric.planes).flat_map(|plane| self.tier(tier, plane));
-        let planned =
-            self.topology.switches.iter().filter(|s| (s.fabric, s.tier) == (self.id, tier));
+        let planned = self.switches.iter().filter(|switch| switch.tier == tier);
         planned.map(|switch| switch.number).chain(locked.map(|(n, _)| n)).max().map_or(0, |n| n + 1)
     }
 
@@ -156,21 +151,19 @@ impl<'a> Wirer<'a> {
         numbers.into_iter().map(|number| number.or_else(|| left.next())).collect()
     }
 
-    fn switch(&self, tier: Tier, model: &Arc<SwitchModel>, number: i64, index: u32) -> Switch {
+    fn switch(&self, tier: Tier, model: &Arc<SwitchModel>, number: i64) -> Switch {
         let path = format!("{}.{}[{number}]", self.fabric.at.path(), tier.as_str());
         let locked = self.design.lock.get(&path);
         let name = locked.and_then(|locked| locked.name.clone());
         let name =
             name.unwrap_or_else(|| format!("{}-{}-{number}", self.fabric.name, tier.as_str()));
         let mut ports = Ports::new(model);
-        self.locked_ports
-            .get(&*name)
-            .into_iter()
-            .flatten()
-            .for_each(|port| ports.keep(model, port));
+        if self.locked_names.contains(&*name) {
+            self.locked_ports.of(&name).iter().for_each(|port| ports.keep(model, port));
+        }
         Switch {
             name,
-            pair: locked.and_then(|locked| locked.pair).unwrap_or(self.next_pair + index),
+            pair: 0,
             path,
             number,
             fabric: self.id,
@@ -198,11 +191,11 @@ impl<'a> Wirer<'a> {
     }
 
     fn ports(&mut self, switch: SwitchId) -> &mut Ports {
-        &mut self.topology.switches[switch].ports
+        &mut self.switches[switch].ports
     }
 
     fn link(&mut self, a: End, b: End, rate: Mbps) {
-        self.topology.links.push(link(self.id, self.plane, a, b, rate));
+        self.links.push(link(self.id, self.plane, a, b, rate));
     }
 
     /// Reserves the last ports of each leaf for uplinks and returns the trunk ports.
@@ -244,7 +237,7 @@ impl<'a> Wirer<'a> {
 
     /// Returns the locked trunk ports of a switch in ascending order.
     fn locked_uplinks(&self, switch: SwitchId, fit: Fit) -> Vec<Slot> {
-        let switch = &self.topology.switches[switch];
+        let switch = &self.switches[switch];
         let Some(locked) = self.lock.get(&switch.path) else { return Vec::new() };
         let outgoing =
             locked.cables.iter().filter(|(_, plug)| self.locked_names.contains(&*plug.device));
@@ -312,11 +305,9 @@ impl<'a> Wirer<'a> {
     /// Allocates the switch port that the lock file records for `end` in this fabric.
     fn take_locked_port(&mut self, end: End, fit: Fit) -> Option<(SwitchId, Slot)> {
         let plane = locked::named_plane(self.fabric, self.plane);
-        let plug = locked::plug(self.design, &self.topology.switches, end, plane)?;
-        let switches = self.topology.switches.with_ids();
-        let (leaf, switch) = switches
-            .filter(|(_, switch)| switch.fabric == self.id)
-            .find(|(_, switch)| switch.name == plug.device)?;
+        let plug = locked::plug(self.design, self.switches, end, plane)?;
+        let (leaf, switch) =
+            self.switches.with_ids().find(|(_, switch)| switch.name == plug.device)?;
         let slot = slot_of(&switch.model, fit, &plug.port)?;
         self.ports(leaf).take(slot, fit).then_some((leaf, slot))
     }
@@ -449,15 +440,14 @@ impl<'a> Wirer<'a> {
         let upper: Vec<SwitchId> =
             (0..self.sizes.count(above) as usize).map(|n| first.plus(n)).collect();
         let fits = (self.trunk_fit(tier)?, self.trunk_fit(above)?);
-        let switches = &self.topology.switches;
-        Ok(Trunks::read(self.lock, switches, (lower, &upper), fits))
+        Ok(Trunks::read(self.lock, self.switches, (lower, &upper), fits))
     }
 
     /// Connects every two Dragonfly+ groups with the same number of links.
     fn groups(&mut self, spines: SwitchId, ups: &[Vec<Slot>]) -> Result<(), Fault> {
         let all: Vec<SwitchId> = (0..ups.len()).map(|spine| spines.plus(spine)).collect();
         let fit = self.trunk_fit(Tier::Spine)?;
-        let locked = Trunks::read(self.lock, &self.topology.switches, (&all, &all), (fit, fit));
+        let locked = Trunks::read(self.lock, self.switches, (&all, &all), (fit, fit));
         let links = groups::links(self.sizes, spines, ups, &locked);
         self.count_trunks(Tier::Spine, Tier::Spine, links.len());
         for (low, high) in links {

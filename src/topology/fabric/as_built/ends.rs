@@ -10,7 +10,6 @@ use super::super::attach::{Attached, AttachedPorts};
 use super::Lane;
 use crate::base::names::{device, device_key};
 use crate::base::sheet::{key, whole};
-use crate::design::CableRow;
 use crate::design::{CableEnd, Design, DeviceKind, Fabric, PortRef};
 use crate::topology::ports::{mbps, native_rate};
 use crate::topology::{Topology, addresses, device_of, names};
@@ -187,12 +186,4 @@ fn ordinal_aliases(design: &Design, fabric: &Fabric, port: &Attached) -> Vec<Str
         _ => format!("{nth} port{nth} nic{nth} eth{n} eno{nth}"),
     };
     all.split(' ').map(str::to_owned).collect()
-}
-
-/// A cable list row with resolved endpoints.
-pub struct ResolvedRow<'a> {
-    pub row: &'a CableRow,
-    pub resolved: [ResolvedEnd; 2],
-    /// Whether the row comes from the cable list and not from the lock file.
-    pub is_listed: bool,
 }

@@ -1,13 +1,13 @@
 //! Computes the metrics of an as-built fabric from its actual links, not its declared topology.
 
+use super::super::part::Part;
 use super::super::wire::{count, link};
 use super::super::{End, FabricPlan, NO_UNIT, SwitchId, Tier};
 use super::{Cable, CabledFabric, Socket};
 use crate::base::Rational;
 use crate::base::sheet::Cell;
 use crate::design::{CableRow, ShapeWord};
-use crate::topology::Topology;
-use crate::topology::ports::{self, Mbps};
+use crate::topology::ports::{self, Mbps, Runs};
 
 /// A switch's host link count and its bandwidth in Mb/s.
 #[derive(Clone, Copy, Default)]
@@ -46,26 +46,23 @@ impl CabledFabric<'_> {
 
     /// Builds the plan. Switches and links are ordered as in a generated fabric, regardless of the
     /// row order.
-    pub(super) fn finish(mut self, topology: &mut Topology) -> FabricPlan {
+    pub(super) fn finish(mut self, part: &mut Part) -> FabricPlan {
         let mut plan = FabricPlan { rails: self.ends.rails as i64, ..FabricPlan::default() };
         self.set_metrics(&mut plan);
         self.set_units(&mut plan);
-        let ids = self.ids(topology.switches.next());
-        self.add_links(&ids, &mut plan, topology);
-        let next_pair = self.design.lock.next_pair();
+        let ids = self.ids();
+        self.add_links(&ids, &mut plan, part);
         let mut switches: Vec<_> = ids.into_iter().zip(self.switches).collect();
         switches.sort_by_key(|(id, _)| *id);
-        for (id, mut switch) in switches {
-            let locked_pair = self.design.lock.get(&switch.path).and_then(|locked| locked.pair);
-            switch.pair = locked_pair.unwrap_or(next_pair + id.index() as u32);
+        for (_, switch) in switches {
             plan.add_switches(switch.tier, &switch.model, 1);
-            topology.switches.push(switch);
+            part.switches.push(switch);
         }
         FabricPlan { as_built: self.report, ..plan }
     }
 
-    /// Assigns each switch an ID that is unique across all fabrics.
-    fn ids(&self, first: SwitchId) -> Vec<SwitchId> {
+    /// Numbers the switches by plane and tier.
+    fn ids(&self) -> Vec<SwitchId> {
         let mut order: Vec<_> = self
             .switches
             .iter()
@@ -73,12 +70,12 @@ impl CabledFabric<'_> {
             .map(|(switch, n)| (switch.plane, switch.tier, switch.number, n))
             .collect();
         order.sort_unstable();
-        let mut ids = vec![first; order.len()];
-        order.into_iter().enumerate().for_each(|(index, (.., n))| ids[n] = first.plus(index));
+        let mut ids = vec![SwitchId::new(0); order.len()];
+        order.into_iter().enumerate().for_each(|(index, (.., n))| ids[n] = SwitchId::new(index));
         ids
     }
 
-    fn add_links(&self, ids: &[SwitchId], plan: &mut FabricPlan, topology: &mut Topology) {
+    fn add_links(&self, ids: &[SwitchId], plan: &mut FabricPlan, part: &mut Part) {
         let end = |socket: Socket| End::Switch(ids[socket.switch], socket.slot);
         let key =
             |kind: u8, at: Socket| (self.switches[at.switch].plane, kind, ids[at.switch], at.slot);
@@ -96,10 +93,16 @@ impl CabledFabric<'_> {
         });
         let mut all: Vec<(_, _, Socket, Option<&CableRow>)> = hosts.chain(trunks).collect();
         all.sort_by_key(|(key, ..)| *key);
-        for ((plane, ..), (from, lower), upper, row) in all {
-            count(&mut plan.cables, from, tier(upper), (upper.fit.mode.rate, 1));
-            topology.listed.extend(row.map(|row| (topology.links.len(), row.made.clone())));
-            topology.links.push(link(self.id, plane, lower, end(upper), upper.fit.mode.rate));
+        let kinds =
+            all.iter().map(|(_, (from, _), upper, _)| (*from, tier(*upper), upper.fit.mode.rate));
+        for ((from, to, rate), links) in Runs::count(kinds) {
+            count(&mut plan.cables, from, to, (rate, links));
+        }
+        part.links.reserve_exact(all.len());
+        part.listed.reserve_exact(all.len());
+        for ((plane, ..), (_, lower), upper, row) in all {
+            part.listed.extend(row.map(|row| (part.links.len(), row.made.clone())));
+            part.links.push(link(self.id, plane, lower, end(upper), upper.fit.mode.rate));
         }
     }
 

@@ -1,6 +1,7 @@
 //! Builds a fabric from a cable list instead of allocating ports automatically.
 //!
-//! `ends` resolves the endpoints, `tiers` identifies the switches, and `spelling` parses switch
+//! `rows` and `ends` resolve the endpoints, `tiers` identifies the switches, and `spelling` parses
+//! switch
 //! port names. `judge` validates the cables against the declared topology. `grow` plans links for
 //! unlisted devices.
 
@@ -9,6 +10,7 @@ mod figures;
 mod grow;
 mod judge;
 mod plug;
+mod rows;
 pub(crate) mod spelling;
 mod tiers;
 
@@ -17,6 +19,7 @@ use rustc_hash::FxHashMap;
 use super::super::Topology;
 use super::super::ports::{Fit, Slot};
 use super::attach::{self, AttachedPorts};
+use super::part::Part;
 use super::{FabricPlan, Fault, Switch, Tier};
 use crate::base::Span;
 use crate::base::sheet::Cell;
@@ -98,10 +101,25 @@ struct Numbers<'a> {
 
 /// Builds a fabric from its cable list and adds its switches and links to `topology`.
 pub fn plan(design: &Design, topology: &mut Topology, id: FabricId) -> Result<FabricPlan, Fault> {
+    let mut part = Part::default();
+    let plan = import(design, topology, id, &mut part)?;
+    part.append_to(design, topology);
+    Ok(plan)
+}
+
+/// Like [`plan`], but adds the switches and links to `part`.
+pub(super) fn import(
+    design: &Design,
+    topology: &Topology,
+    id: FabricId,
+    part: &mut Part,
+) -> Result<FabricPlan, Fault> {
     let fabric = &design.fabrics[id];
     let attached: AttachedPorts = attach::attached(design, id, &topology.switches)?;
     let ends = ends::Ends::new(design, fabric, topology, attached);
     let locked = grow::locked_rows(design, fabric);
+    let rows = rows::Rows::new(design, fabric, &ends, &locked);
+    part.mentioned = rows.devices.iter().map(|device| device.key.to_string()).collect();
     let (switches, first_rows, hosts, trunks, units, report, numbers) = Default::default();
     let mut built = CabledFabric {
         design,
@@ -116,11 +134,12 @@ pub fn plan(design: &Design, topology: &mut Topology, id: FabricId) -> Result<Fa
         report,
         numbers,
     };
-    built.plug_all(&locked)?;
+    built.plug_all(&rows)?;
+    drop(rows);
     built.check_cabling();
     let listed = built.switches.len();
     built.reserve_site_ports(0);
     built.grow();
     built.reserve_site_ports(listed);
-    Ok(built.finish(topology))
+    Ok(built.finish(part))
 }

@@ -2,16 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use super::super::{Fault, Switch, Tier, size};
 use super::ends::ResolvedEnd;
-use super::ends::ResolvedRow;
-use super::tiers::Name;
+use super::rows::{ByDevice, Device, Port, ResolvedRow, Rows};
 use super::{Cable, CabledFabric, Lane, Numbers, Socket, spelling, tiers};
 use crate::base::names::{device_key, in_numbers, list_of, nearest};
 use crate::base::sheet::Cell;
-use crate::base::{Span, parallel};
+use crate::base::{Id, Span};
 use crate::design::{CableEnd, CableRow, RackId, RowFault};
 use crate::topology::ports::Fit;
 use crate::topology::ports::{Mbps, PortName, Ports, Slot, gbps};
@@ -19,30 +18,21 @@ use crate::topology::ports::{Mbps, PortName, Ports, Slot, gbps};
 impl<'a> CabledFabric<'a> {
     /// Creates the switches and connects the listed cables, then the locked cables that are not yet
     /// listed.
-    pub(super) fn plug_all(&mut self, locked: &'a [CableRow]) -> Result<(), Fault> {
-        let all = self
-            .fabric
-            .rows
-            .iter()
-            .map(|row| (row, true))
-            .chain(locked.iter().map(|row| (row, false)));
-        let resolve = |end| self.ends.resolve(self.design, self.fabric, end);
-        let rows = parallel::each(&Vec::from_iter(all), 5000, |&(row, is_listed)| ResolvedRow {
-            row,
-            resolved: row.ends.each_ref().map(resolve),
-            is_listed,
-        });
-        let (named, slotted) = self.add_listed(&rows)?;
+    pub(super) fn plug_all(&mut self, rows: &Rows<'a>) -> Result<(), Fault> {
+        let named = self.add_listed(rows)?;
         let (rows_by_owner, unknown_ends, ports) = Default::default();
-        let taken = vec![FxHashMap::default(); self.switches.len()];
+        let no_rows = |switch: &Switch| {
+            FxHashMap::with_capacity_and_hasher(switch.ports.cages.len(), FxBuildHasher)
+        };
+        let taken = self.switches.iter().map(no_rows).collect();
         let mut importer =
-            RowImporter { built: self, named, slotted, taken, rows_by_owner, unknown_ends, ports };
-        for entry in &rows {
+            RowImporter { built: self, rows, named, taken, rows_by_owner, unknown_ends, ports };
+        for entry in &rows.all {
             let error = importer.plug(entry).err().filter(|_| entry.is_listed);
             importer.built.report.impossible.extend(error);
         }
-        importer.find_missing(&rows);
-        self.report.loose = unreachable_devices(&rows);
+        importer.find_missing(&rows.all);
+        self.report.loose = unreachable_devices(rows);
         Ok(())
     }
 
@@ -58,44 +48,30 @@ impl<'a> CabledFabric<'a> {
         }
     }
 
-    /// Adds the listed switches. Returns their indices by name and, for each switch, whether its
-    /// port names start with a slot number.
-    fn add_listed(
-        &mut self,
-        rows: &[ResolvedRow<'a>],
-    ) -> Result<(FxHashMap<Name<'a>, usize>, Vec<bool>), Fault> {
+    /// Adds the listed switches, and returns the switch index of each device.
+    fn add_listed(&mut self, rows: &Rows) -> Result<ByDevice<Option<usize>>, Fault> {
         let tiers = tiers::infer(self.fabric, &self.ends, rows);
-        let mut ends: FxHashMap<Name, Vec<(&CableEnd, Span)>> = FxHashMap::default();
-        for (end, at) in
-            rows.iter().flat_map(|entry| entry.row.ends.iter().map(|end| (end, entry.row.at)))
-        {
-            ends.entry(device_key(&end.device)).or_default().push((end, at));
-        }
-        let mut names: Vec<&Name> = tiers.keys().collect();
-        names.sort_by_cached_key(|&name| in_numbers(name));
+        let mut switches: Vec<_> =
+            tiers.with_ids().filter_map(|(id, tier)| Some((id, (*tier)?))).collect();
+        switches.sort_by_cached_key(|(id, _)| in_numbers(&rows.devices[*id].key));
         let racks =
             self.design.racks.with_ids().map(|(id, rack)| (rack.name.to_ascii_lowercase(), id));
         // If names differ only in case, the first rack is used.
-        let racks = Vec::from_iter(racks).into_iter().rev().collect();
-        for name in &names {
-            self.add_named(tiers[*name], &ends[*name], &racks)?;
+        let racks = racks.rev().collect();
+        let mut named = rows.devices.map(|_| None);
+        for (id, tier) in switches {
+            named[id] = Some(self.add_named(tier, &rows.devices[id], &racks)?);
         }
-        let mut known = FxHashMap::default();
-        let mut is_in_slot = |port: &'a str| *known.entry(port).or_insert_with(|| is_slotted(port));
-        let slotted = names
-            .iter()
-            .map(|name| ends[*name].iter().all(|(end, _)| is_in_slot(&end.port)))
-            .collect();
-        Ok((names.into_iter().cloned().zip(0..).collect(), slotted))
+        Ok(named)
     }
 
     fn add_named(
         &mut self,
         tier: Tier,
-        ends: &[(&CableEnd, Span)],
+        device: &Device,
         racks: &FxHashMap<String, RackId>,
-    ) -> Result<(), Fault> {
-        let (name, at) = (&ends[0].0.device, ends[0].1);
+    ) -> Result<usize, Fault> {
+        let (name, at) = (device.name, device.first_row);
         if !name.chars().all(|ch| ch.is_alphanumeric() || "-_.".contains(ch))
             || name.starts_with(['.', '-'])
         {
@@ -106,13 +82,12 @@ impl<'a> CabledFabric<'a> {
                 help,
             ));
         }
-        let location = ends
-            .iter()
-            .find_map(|(end, _)| end.place.as_ref())
+        let location = device
+            .place
             .and_then(|(rack, unit)| Some((*racks.get(&rack.to_ascii_lowercase())?, *unit)));
         let switch = self.add_switch(tier, Some(name), at)?;
         (self.switches[switch].rack, self.switches[switch].unit) = location.unzip();
-        Ok(())
+        Ok(switch)
     }
 
     /// Adds a switch. A locked switch keeps its number. The default name is based on the number.
@@ -170,24 +145,18 @@ impl<'a> CabledFabric<'a> {
     }
 }
 
-/// Whether a port name is consistent with a leading slot number, which is always 1.
-fn is_slotted(port: &str) -> bool {
-    spelling::parts(port).is_none_or(|(_, numbers)| numbers.len() < 2 || numbers[0] == 1)
-}
-
 /// Returns the listed devices that have no cable path to any device in the design.
-fn unreachable_devices<'a>(rows: &[ResolvedRow<'a>]) -> Vec<Cell> {
-    let names =
-        |entry: &ResolvedRow<'a>| entry.row.ends.each_ref().map(|end| device_key(&end.device));
+fn unreachable_devices(rows: &Rows) -> Vec<Cell> {
     let (mut left, known): (Vec<&ResolvedRow>, Vec<&ResolvedRow>) =
-        rows.iter().partition(|entry| entry.resolved == [ResolvedEnd::Unknown; 2]);
-    let mut reached: FxHashSet<Name> = known.into_iter().flat_map(names).collect();
+        rows.all.iter().partition(|entry| entry.resolved == [ResolvedEnd::Unknown; 2]);
+    let mut reached = rows.devices.map(|_| false);
+    known.into_iter().flat_map(|entry| entry.devices).for_each(|id| reached[id] = true);
     // Follow cables to the spines, the cores and the devices attached to them.
     for _ in 0..4 {
         left.retain(|entry| {
-            let is_loose = !names(entry).iter().any(|name| reached.contains(name));
-            reached.extend(names(entry).into_iter().filter(|_| !is_loose));
-            is_loose
+            let is_reached = entry.devices.iter().any(|id| reached[*id]);
+            entry.devices.iter().for_each(|id| reached[*id] |= is_reached);
+            !is_reached
         });
     }
     left.iter()
@@ -199,8 +168,9 @@ fn unreachable_devices<'a>(rows: &[ResolvedRow<'a>]) -> Vec<Cell> {
 
 struct RowImporter<'b, 'a> {
     built: &'b mut CabledFabric<'a>,
-    named: FxHashMap<Name<'a>, usize>,
-    slotted: Vec<bool>,
+    rows: &'b Rows<'a>,
+    /// The switch index of each device that is a switch of this fabric.
+    named: ByDevice<Option<usize>>,
     /// The row that uses each switch port.
     taken: Vec<FxHashMap<Slot, &'a CableRow>>,
     /// All rows of each attached device, including invalid rows.
@@ -208,17 +178,17 @@ struct RowImporter<'b, 'a> {
     /// Endpoints at unknown devices.
     unknown_ends: Vec<(&'a CableEnd, Span)>,
     /// Caches parsed switch ports, because a list has few distinct port names.
-    ports: FxHashMap<PortKey<'a>, Option<(Slot, Fit)>>,
+    ports: FxHashMap<PortKey, Option<(Slot, Fit)>>,
 }
 
 /// The tier, which determines the switch model, and the other arguments of [`spelling::port`].
-type PortKey<'a> = (Tier, &'a str, Mbps, bool);
+type PortKey = (Tier, Id<Port>, Mbps, bool);
 
 type RowResult = Result<(), RowFault>;
 
 impl<'a> RowImporter<'_, 'a> {
     fn plug(&mut self, entry: &ResolvedRow<'a>) -> RowResult {
-        let switches = [0, 1].map(|side| self.switch(&entry.row.ends[side]));
+        let switches = [0, 1].map(|side| self.switch(entry, side));
         let tier =
             |side: usize| switches[side].map(|switch| (self.built.switches[switch].tier, switch));
         let (low, high) = if tier(0) > tier(1) { (1, 0) } else { (0, 1) };
@@ -229,11 +199,9 @@ impl<'a> RowImporter<'_, 'a> {
         }
     }
 
-    fn switch(&self, end: &CableEnd) -> Option<usize> {
-        self.named
-            .get(&*device_key(&end.device))
-            .copied()
-            .filter(|_| !tiers::is_management(&end.port))
+    fn switch(&self, entry: &ResolvedRow, side: usize) -> Option<usize> {
+        self.named[entry.devices[side]]
+            .filter(|_| !self.rows.ports[entry.ports[side]].is_management)
     }
 
     fn record_row(&mut self, owner: usize, entry: &ResolvedRow) {
@@ -272,10 +240,10 @@ impl<'a> RowImporter<'_, 'a> {
                 self.record_row(owner, entry);
                 return Err(self.unknown_port(owner, end, row));
             }
-            _ if !entry.is_listed || self.named.contains_key(&*device_key(&end.device)) => {}
+            _ if !entry.is_listed || self.named[entry.devices[1 - side]].is_some() => {}
             _ => self.unknown_ends.push((end, row.at)),
         }
-        self.reserve(row, (switch, side))
+        self.reserve(entry, (switch, side))
     }
 
     /// Whether `end` is an uplink of the management fabric. A switch of another fabric can be both
@@ -302,9 +270,10 @@ impl<'a> RowImporter<'_, 'a> {
     }
 
     /// Reserves a port whose peer is not in the plan.
-    fn reserve(&mut self, row: &'a CableRow, end: (usize, usize)) -> RowResult {
+    fn reserve(&mut self, entry: &ResolvedRow<'a>, end: (usize, usize)) -> RowResult {
+        let row = entry.row;
         let usual = self.built.ends.ports.first().map_or(Mbps::MAX, |port| port.rate);
-        let socket = self.socket(row, end, row.rate.unwrap_or(usual))?;
+        let socket = self.socket(entry, end, row.rate.unwrap_or(usual))?;
         if self.claim(row, socket)? {
             let Switch { model, ports, .. } = &mut self.built.switches[socket.switch];
             ports.keep(model, &PortName::run_as(model, socket.slot, socket.fit).to_string());
@@ -314,7 +283,7 @@ impl<'a> RowImporter<'_, 'a> {
 
     fn host(&mut self, entry: &ResolvedRow<'a>, lane: Lane, end: (usize, usize)) -> RowResult {
         let (row, port) = (entry.row, *self.built.ends.port(lane));
-        let upper = self.socket(row, end, row.rate.unwrap_or(Mbps::MAX).min(port.rate));
+        let upper = self.socket(entry, end, row.rate.unwrap_or(Mbps::MAX).min(port.rate));
         let first = self.built.hosts.get(&lane).and_then(|cable| cable.row);
         if first.is_some_and(|first| is_same(first, row)) {
             return Ok(());
@@ -341,9 +310,9 @@ impl<'a> RowImporter<'_, 'a> {
             ));
         }
         let rate = row.rate.unwrap_or_else(|| size::trunk(self.built.fabric, &switch.model));
-        let rate = self.socket(row, low, rate)?.fit.mode.rate;
-        let upper = self.socket(row, high, rate)?;
-        let lower = self.socket(row, low, upper.fit.mode.rate)?;
+        let rate = self.socket(entry, low, rate)?.fit.mode.rate;
+        let upper = self.socket(entry, high, rate)?;
+        let lower = self.socket(entry, low, upper.fit.mode.rate)?;
         if self.take(row, lower)? && self.take(row, upper)? {
             self.built.trunks.push(Cable { lower, upper, row: entry.is_listed.then_some(row) });
         }
@@ -353,13 +322,14 @@ impl<'a> RowImporter<'_, 'a> {
     /// Resolves the switch port on one side of a row.
     fn socket(
         &mut self,
-        row: &'a CableRow,
+        entry: &ResolvedRow,
         (switch, side): (usize, usize),
         rate: Mbps,
     ) -> Result<Socket, RowFault> {
-        let (target, name) = (&self.built.switches[switch], &row.ends[side].port);
-        let slotted = self.slotted[switch];
-        let parsed = self.ports.entry((target.tier, name, rate, slotted));
+        let (row, target) = (entry.row, &self.built.switches[switch]);
+        let (name, slotted) =
+            (&row.ends[side].port, self.rows.devices[entry.devices[side]].is_slotted);
+        let parsed = self.ports.entry((target.tier, entry.ports[side], rate, slotted));
         let (slot, fit) = parsed
             .or_insert_with(|| spelling::port(&target.model, name, rate, slotted))
             .ok_or_else(|| {
