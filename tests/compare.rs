@@ -358,6 +358,23 @@ proptest::proptest! {
 }
 
 #[test]
+fn an_unreadable_file_is_not_reported_as_removed() {
+    struct Unreadable;
+    impl aic::base::Sources for Unreadable {
+        fn read(&self, _: &str) -> Option<String> {
+            None
+        }
+
+        fn fault(&self, path: &str) -> Option<String> {
+            Some(format!("{path}: I/O error"))
+        }
+    }
+    let old = StringMap::from([("a.yaml".to_owned(), "kind: A\n".to_owned())]);
+    let new = Side { paths: side(&old).paths, texts: &Unreadable };
+    assert_eq!(compare(&side(&old), &new).unwrap_err(), "a.yaml: I/O error");
+}
+
+#[test]
 fn diff_ignores_comments_and_layout() {
     let design = example("atlas");
     let mut changed = design.clone();

@@ -108,6 +108,16 @@ fn diff_fails_on_rebuild_unless_allowed() {
 }
 
 #[test]
+fn diff_counts_new_warnings() {
+    let project = Project::new();
+    project.edit("\ncluster ", "\nlet spare = 1\ncluster ");
+    let (code, _, errors) = aic(&project.lab(), &["diff"]);
+    assert!(code == 0 && errors.contains("cluster.aic has 1 new warning;"), "{errors}");
+    project.commit("two");
+    assert_eq!(aic(&project.lab(), &["diff"]).2, "");
+}
+
+#[test]
 fn rollout_limits_workload_disruption() {
     let folder = tempfile::tempdir().unwrap();
     let design = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/atlas");

@@ -3,27 +3,13 @@
 use std::sync::Arc;
 
 use crate::Compilation;
-use crate::base::Sources;
-use crate::design::Volume;
+use crate::base::{Id, Sources};
+use crate::design::{Design, Volume};
 
 /// Gives each unmounted volume the namespaces of its PVCs in the previous bundle, because the
 /// design no longer names them. Returns whether the design changed.
 pub fn retain(c: &mut Compilation, previous: &dyn Sources) -> bool {
-    let is_mounted = |id| {
-        c.design
-            .workloads
-            .iter()
-            .flat_map(|workload| &workload.mounts)
-            .any(|mount| mount.volume == id)
-    };
-    let is_implicit = |volume: &Volume| !volume.per_host && volume.at.set("namespaces").is_none();
-    let unmounted: Vec<_> = c
-        .design
-        .volumes
-        .with_ids()
-        .filter(|(id, volume)| is_implicit(volume) && !is_mounted(*id))
-        .map(|(id, _)| id)
-        .collect();
+    let unmounted = unmounted(&c.design);
     if unmounted.is_empty() {
         return false;
     }
@@ -50,4 +36,13 @@ pub fn retain(c: &mut Compilation, previous: &dyn Sources) -> bool {
         }
     }
     changed
+}
+
+/// The volumes for which [`retain`] reads the previous bundle.
+pub fn unmounted(design: &Design) -> Vec<Id<Volume>> {
+    let mounts = || design.workloads.iter().flat_map(|workload| &workload.mounts);
+    let is_mounted = |id| mounts().any(|mount| mount.volume == id);
+    let is_implicit = |volume: &Volume| !volume.per_host && volume.at.set("namespaces").is_none();
+    let all = design.volumes.with_ids();
+    all.filter(|(id, volume)| is_implicit(volume) && !is_mounted(*id)).map(|(id, _)| id).collect()
 }

@@ -53,14 +53,24 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+fn read_range(store: &Store, range: &Range<u64>) -> io::Result<String> {
+    let mut bytes = vec![0; (range.end - range.start) as usize];
+    let mut store = locked(store);
+    store.seek(SeekFrom::Start(range.start))?;
+    store.read_exact(&mut bytes)?;
+    drop(store);
+    String::from_utf8(bytes).map_err(io::Error::other)
+}
+
 impl Sources for Spool {
     fn read(&self, path: &str) -> Option<String> {
         let (store, range) = self.0.get(path)?;
-        let mut bytes = vec![0; (range.end - range.start) as usize];
-        let mut store = locked(store);
-        store.seek(SeekFrom::Start(range.start)).ok()?;
-        store.read_exact(&mut bytes).ok()?;
-        drop(store);
-        String::from_utf8(bytes).ok()
+        read_range(store, range).ok()
+    }
+
+    fn fault(&self, path: &str) -> Option<String> {
+        let (store, range) = self.0.get(path)?;
+        let error = read_range(store, range).err()?;
+        Some(format!("cannot read {path} from a temporary file: {error}"))
     }
 }

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::sides::{LoadedSide, Sides, rebuild_after_upgrade, split_allowed_impacts};
 use super::{CompileArgs, Format, path_error, print_json, print_line};
-use crate::base::Diagnostic;
 use crate::base::names::count_of;
+use crate::base::{Diagnostic, Severity};
 use crate::compare::live::Drift;
 use crate::compare::report::{html, markdown, text};
 use crate::compare::{Comparison, Impact, compare_for_report, live};
@@ -98,7 +98,11 @@ impl Changes {
         match common.format {
             Format::Json => print_json(&self.json(old, new)).map(drop),
             Format::Sarif | Format::Github => report_new_diagnostics(old, new, common),
-            Format::Human => self.print(&title, arguments, common),
+            Format::Human => {
+                self.print(&title, arguments, common)?;
+                note_new_warnings(old, new);
+                Ok(())
+            }
         }
     }
 
@@ -180,6 +184,16 @@ fn report_new_diagnostics(
     };
     design.1.diagnostics.retain(|diagnostic| !is_known(diagnostic, old));
     super::check::report(std::slice::from_ref(design), common)
+}
+
+/// Counts the warnings that the change introduces. The warnings of a bundle on disk are unknown.
+fn note_new_warnings(old: &LoadedSide, new: &LoadedSide) {
+    let all = new.compiled.iter().flat_map(|(_, c)| &c.diagnostics);
+    let count = all.filter(|d| d.severity == Severity::Warning && !is_known(d, old)).count();
+    if count > 0 && old.compiled.is_some() {
+        let warnings = count_of(count, "new warning");
+        eprintln!("note: {} has {warnings}; run `aic check` for details", new.name);
+    }
 }
 
 fn is_known(diagnostic: &Diagnostic, old: &LoadedSide) -> bool {

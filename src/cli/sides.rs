@@ -8,9 +8,10 @@ use serde_json::Value;
 
 use super::CompileArgs;
 use super::options::{compile, compile_revision};
-use crate::base::Sources;
+use crate::base::{Sources, parallel};
 use crate::bundle::spool::Spool;
 use crate::compare::{Impact, Side};
+use crate::design::Design;
 use crate::project::{self, Disk, Target};
 use crate::revision::Revision;
 use crate::{Compilation, bundle, lower};
@@ -38,7 +39,7 @@ pub struct LoadedSide {
     /// The `aic` version that wrote the bundle, if the bundle was loaded from disk.
     pub written_by: Option<String>,
     paths: BTreeSet<String>,
-    texts: Box<dyn Sources + Sync>,
+    texts: Box<dyn Sources + Send + Sync>,
 }
 
 impl LoadedSide {
@@ -136,8 +137,8 @@ impl Sides {
         common: &CompileArgs,
     ) -> Result<Vec<Option<(LoadedSide, LoadedSide)>>, String> {
         if let Some((old, new)) = self.on_disk() {
-            let old = self.load(old, None, None, common)?;
-            return Ok(vec![pair(old, |old| self.load(new, None, old, common))?]);
+            let old = self.load(old, None, common)?;
+            return Ok(vec![pair(old, || self.load(new, None, common))?]);
         }
         let mut out = Vec::new();
         let mut targets = project::targets(self.entry())?;
@@ -151,7 +152,7 @@ impl Sides {
             targets.retain(is_named);
         }
         for target in targets {
-            out.push(pair(self.before(&target, common)?, |old| self.after(&target, old, common))?);
+            out.push(pair(self.before(&target, common)?, || self.after(&target, common))?);
         }
         Ok(out)
     }
@@ -168,23 +169,18 @@ impl Sides {
         self.design.as_deref().or_else(|| sides.find(|side| side.is_file()))
     }
 
-    fn before(&self, target: &Target, common: &CompileArgs) -> Result<Option<LoadedSide>, String> {
+    fn before(&self, target: &Target, common: &CompileArgs) -> Result<Option<Pending>, String> {
         let Some(base) = &self.base else {
-            return self.load(self.old.as_deref().unwrap_or("HEAD"), Some(target), None, common);
+            return self.load(self.old.as_deref().unwrap_or("HEAD"), Some(target), common);
         };
         let merge_base = Revision::parted_from(&target.disk.root, base)?;
-        self.compiled(&format!("{base} (merge base)"), Some(&merge_base), target, None, common)
+        self.compiled(&format!("{base} (merge base)"), Some(&merge_base), target, common)
     }
 
-    fn after(
-        &self,
-        target: &Target,
-        old: Option<&LoadedSide>,
-        common: &CompileArgs,
-    ) -> Result<Option<LoadedSide>, String> {
+    fn after(&self, target: &Target, common: &CompileArgs) -> Result<Option<Pending>, String> {
         match &self.new {
-            Some(new) => self.load(new, Some(target), old, common),
-            None => self.compiled(&target.entry, None, target, old, common),
+            Some(new) => self.load(new, Some(target), common),
+            None => self.compiled(&target.entry, None, target, common),
         }
     }
 
@@ -192,7 +188,8 @@ impl Sides {
     pub fn designs(&self, common: &CompileArgs) -> Result<Vec<Option<LoadedSide>>, String> {
         let mut out = Vec::new();
         for target in project::targets(self.design.as_deref())? {
-            out.push(self.compiled(&target.entry, None, &target, None, common)?);
+            let side = self.compiled(&target.entry, None, &target, common)?;
+            out.push(side.map(|side| side.build(None)).transpose()?);
         }
         Ok(out)
     }
@@ -201,19 +198,18 @@ impl Sides {
         &self,
         arg: &str,
         target: Option<&Target>,
-        old: Option<&LoadedSide>,
         common: &CompileArgs,
-    ) -> Result<Option<LoadedSide>, String> {
+    ) -> Result<Option<Pending>, String> {
         let path = Path::new(arg);
         if let Some(side) = load_bundle(path) {
-            return Ok(Some(side));
+            return Ok(Some(Pending::Built(side.into())));
         }
         if path.exists() {
             let target = design_at(path)?;
-            return self.compiled(arg, None, &target, old, common);
+            return self.compiled(arg, None, &target, common);
         }
         let target = target.ok_or_else(|| format!("{arg} does not exist"))?;
-        self.compiled(arg, Some(&Revision::open(&target.disk.root, arg)?), target, old, common)
+        self.compiled(arg, Some(&Revision::open(&target.disk.root, arg)?), target, common)
     }
 
     fn compiled(
@@ -221,16 +217,15 @@ impl Sides {
         name: &str,
         revision: Option<&Revision>,
         target: &Target,
-        old: Option<&LoadedSide>,
         common: &CompileArgs,
-    ) -> Result<Option<LoadedSide>, String> {
+    ) -> Result<Option<Pending>, String> {
         let entry = revision.and_then(|revision| revision.former_name(&target.entry));
         let target =
             &Target { entry: entry.unwrap_or_else(|| target.entry.clone()), ..target.clone() };
         if revision.is_some_and(|revision| {
             revision.read(&target.entry).or_else(|| revision.fault(&target.entry)).is_none()
         }) {
-            return Ok(Some(empty_side(name)));
+            return Ok(Some(Pending::Built(empty_side(name).into())));
         }
         let mut compilation = match revision {
             Some(revision) => compile_revision(revision, target, common)?,
@@ -245,10 +240,7 @@ impl Sides {
             return Ok(None);
         }
         bundle::claims::retain(&mut compilation, &Disk { root: target.out.clone() });
-        if let Some(old) = old {
-            bundle::claims::retain(&mut compilation, &*old.texts);
-        }
-        build_side(name, target.clone(), compilation).map(Some)
+        Ok(Some(Pending::Compiled(name.to_owned(), (target.clone(), compilation).into())))
     }
 }
 
@@ -266,12 +258,57 @@ pub fn split_allowed_impacts(common: &CompileArgs) -> (Vec<Impact>, CompileArgs)
     (impacts, CompileArgs { allow: rules, ..common.clone() })
 }
 
-/// Loads the old side and then the new side, which retains the PVCs of the old side.
+/// A side whose bundle may not be generated yet.
+enum Pending {
+    Built(Box<LoadedSide>),
+    /// The display name and the design.
+    Compiled(String, Box<(Target, Compilation)>),
+}
+
+impl Pending {
+    fn design(&self) -> Option<&Design> {
+        if let Self::Compiled(_, compiled) = self { Some(&compiled.1.design) } else { None }
+    }
+
+    /// Generates the bundle, which retains the PVCs of the `old` side.
+    fn build(self, old: Option<&LoadedSide>) -> Result<LoadedSide, String> {
+        match self {
+            Self::Built(side) => Ok(*side),
+            Self::Compiled(name, compiled) => {
+                let (target, mut compilation) = *compiled;
+                if let Some(old) = old {
+                    bundle::claims::retain(&mut compilation, &*old.texts);
+                }
+                build_side(&name, target, compilation)
+            }
+        }
+    }
+
+    /// Generates the bundle now, unless it depends on the old side.
+    fn build_early(self) -> Result<Self, String> {
+        if self.design().is_some_and(|design| !bundle::claims::unmounted(design).is_empty()) {
+            return Ok(self);
+        }
+        Ok(Self::Built(self.build(None)?.into()))
+    }
+}
+
+/// The maximum number of hosts for generating both bundles at once, which needs twice the memory.
+const MAX_PARALLEL_HOSTS: usize = 30_000;
+
+/// Generates both sides. The new side is loaded even if the old side has errors, to report its own.
 fn pair(
-    old: Option<LoadedSide>,
-    new: impl FnOnce(Option<&LoadedSide>) -> Result<Option<LoadedSide>, String>,
+    old: Option<Pending>,
+    new: impl FnOnce() -> Result<Option<Pending>, String>,
 ) -> Result<Option<(LoadedSide, LoadedSide)>, String> {
-    let old = old.map(LoadedSide::without_plan);
-    let new = new(old.as_ref())?.map(LoadedSide::without_plan);
-    Ok(old.zip(new))
+    let Some(old) = old else { return new().map(|_| None) };
+    let (old, new) = parallel::join(
+        old.design().is_some_and(|design| design.hosts.len() <= MAX_PARALLEL_HOSTS),
+        || old.build(None).map(LoadedSide::without_plan),
+        || new()?.map(Pending::build_early).transpose(),
+    );
+    let old = old?;
+    let Some(new) = new? else { return Ok(None) };
+    let new = new.build(Some(&old))?.without_plan();
+    Ok(Some((old, new)))
 }

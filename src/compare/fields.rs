@@ -25,7 +25,7 @@ pub const KEYS: [&[&str]; 11] = [
 ];
 
 /// One component of a field path.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Step {
     /// An object field.
     Key(String),

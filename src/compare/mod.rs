@@ -51,9 +51,16 @@ impl Side<'_> {
         if self.paths.contains(path) { self.texts.read(path) } else { None }
     }
 
+    /// Like [`Side::read`], but does not mistake an unreadable file for a missing file.
+    fn try_read(&self, path: &str) -> Result<Option<String>, String> {
+        let text = self.read(path);
+        let is_lost = text.is_none() && self.paths.contains(path);
+        is_lost.then(|| self.texts.fault(path)).flatten().map_or(Ok(text), Err)
+    }
+
     /// Parses a JSON file. A missing file is treated as `{}`.
     fn json<T: DeserializeOwned>(&self, path: &str) -> Result<T, String> {
-        let text = self.read(path).unwrap_or_else(|| "{}".into());
+        let text = self.try_read(path)?.unwrap_or_else(|| "{}".into());
         serde_json::from_str(&text).map_err(|e| format!("{path}: {e}"))
     }
 }
@@ -221,8 +228,8 @@ fn differences<'a>(
         .union(&new.paths)
         .filter(|path| !METADATA_FILES.contains(&path.as_str()))
         .collect();
-    let find = |path: &str, [old, new]: [Option<String>; 2]| {
-        let mut found = difference(path, old, new)?;
+    let find = |path: &str, [old, new]: [Result<Option<String>, String>; 2]| {
+        let mut found = difference(path, old?, new?)?;
         if texts == Texts::Omit
             && let Difference::Text(
                 ChangeKind::Derived { text } | ChangeKind::Lines { whole: Some(text), .. },
@@ -233,9 +240,10 @@ fn differences<'a>(
         Ok::<_, String>(found)
     };
     let small = parallel::each(&paths, 2, |path| {
-        (!LARGE.contains(&path.as_str())).then(|| find(path, [old.read(path), new.read(path)]))
+        (!LARGE.contains(&path.as_str()))
+            .then(|| find(path, [old.try_read(path), new.try_read(path)]))
     });
-    let large = |path: &str| find(path, parallel::both(&[old, new], |side| side.read(path)));
+    let large = |path: &str| find(path, parallel::both(&[old, new], |side| side.try_read(path)));
     let all = paths.into_iter().zip(small);
     all.map(|(path, found)| Ok((path.as_str(), found.unwrap_or_else(|| large(path))?))).collect()
 }

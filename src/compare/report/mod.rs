@@ -4,8 +4,9 @@ pub mod html;
 pub mod markdown;
 pub mod text;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use rustc_hash::FxHashMap;
 use serde_json::Value;
 
 use super::fields::Field;
@@ -55,15 +56,15 @@ fn section(comparison: &Comparison, impact: Impact) -> Option<Section<'_>> {
 }
 
 fn groups<'a>(changes: &[&'a Change]) -> Vec<Group<'a>> {
-    let mut groups: Vec<(String, Group)> = Vec::new();
+    let (mut groups, mut known): (Vec<Group>, FxHashMap<String, usize>) = Default::default();
     for change in changes {
-        let key = group_key(change);
-        match groups.iter_mut().find(|(other, _)| *other == key) {
-            Some((_, group)) => group.add(change),
-            None => groups.push((key, Group::new(change))),
+        let index = *known.entry(group_key(change)).or_insert(groups.len());
+        match groups.get_mut(index) {
+            Some(group) => group.add(change),
+            None => groups.push(Group::new(change)),
         }
     }
-    groups.into_iter().map(|(_, group)| group).collect()
+    groups
 }
 
 /// Returns the object name, or else the file path.
@@ -157,21 +158,17 @@ pub fn differences(fields: &[Field]) -> (Vec<Told>, usize) {
 /// Returns each distinct field change with its number of duplicates.
 fn distinct_fields(fields: &[Field]) -> Vec<(&Field, usize)> {
     let mut out: Vec<(&Field, usize)> = Vec::new();
-    let mut known: BTreeMap<String, usize> = BTreeMap::new();
+    let mut known = FxHashMap::default();
     for field in fields {
-        let index = *known.entry(field_key(field)).or_insert(out.len());
+        let steps = &field.path.0;
+        let change = (steps.len(), steps.last(), &field.old, &field.new);
+        let index = *known.entry(change).or_insert(out.len());
         match out.get_mut(index) {
             Some((_, more)) => *more += 1,
             None => out.push((field, 0)),
         }
     }
     out
-}
-
-/// Fields with the same key changed in the same way.
-fn field_key(field: &Field) -> String {
-    let steps = &field.path.0;
-    format!("{} {:?} {:?} {:?}", steps.len(), steps.last(), field.old, field.new)
 }
 
 fn difference(field: &Field) -> Difference {

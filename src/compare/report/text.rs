@@ -16,7 +16,8 @@ const FAINT: u32 = 2;
 
 /// Renders the full comparison as text, optionally in colour.
 pub fn text(comparison: &Comparison, colour: bool) -> String {
-    render(comparison, TextWriter { out: String::new(), colour, is_brief: false })
+    let [all] = render(comparison, colour, [false]);
+    all
 }
 
 /// The assumed terminal height.
@@ -25,8 +26,7 @@ const SCREEN_LINES: usize = 50;
 /// Renders the full comparison if it fits on one screen. Otherwise, shows only counts for materials
 /// and harmless changes.
 pub fn brief(comparison: &Comparison, colour: bool) -> String {
-    let all = text(comparison, colour);
-    let brief = render(comparison, TextWriter { out: String::new(), colour, is_brief: true });
+    let [all, brief] = render(comparison, colour, [false, true]);
     if all.lines().count() <= SCREEN_LINES || brief == all {
         all
     } else {
@@ -34,19 +34,28 @@ pub fn brief(comparison: &Comparison, colour: bool) -> String {
     }
 }
 
-fn render(comparison: &Comparison, mut text: TextWriter) -> String {
+/// Renders one text per value of `is_brief`. The texts share the disruptive changes.
+fn render<const N: usize>(
+    comparison: &Comparison,
+    colour: bool,
+    is_brief: [bool; N],
+) -> [String; N] {
     if comparison.changes.is_empty() && comparison.cluster.is_empty() {
-        return "no difference".into();
+        return is_brief.map(|_| "no difference".into());
     }
     let (harmless, disruptive): (Vec<_>, Vec<_>) =
         sections(comparison).into_iter().partition(|section| section.impact == Impact::None);
-    disruptive.iter().for_each(|section| text.section(section));
-    if !comparison.cluster.is_empty() {
-        text.line("");
-        text.metrics(&comparison.cluster);
-    }
-    harmless.iter().for_each(|section| text.section(section));
-    text.out.trim().to_owned()
+    let mut shared = TextWriter { out: String::new(), colour, is_brief: false };
+    disruptive.iter().for_each(|section| shared.section(section));
+    is_brief.map(|is_brief| {
+        let mut text = TextWriter { out: shared.out.clone(), colour, is_brief };
+        if !comparison.cluster.is_empty() {
+            text.line("");
+            text.metrics(&comparison.cluster);
+        }
+        harmless.iter().for_each(|section| text.section(section));
+        text.out.trim().to_owned()
+    })
 }
 
 struct TextWriter {
