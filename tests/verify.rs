@@ -187,6 +187,21 @@ fn disks_and_workloads_are_compared_with_the_design() {
 }
 
 #[test]
+fn the_last_entry_of_a_node_counts() {
+    let node = |ready: &str| {
+        format!(
+            "---\nkind: Node\nmetadata: {{name: {}}}\nstatus:\n  capacity: {{cpu: 224}}\n  \
+            conditions: [{{type: Ready, status: \"{ready}\"}}]\n",
+            HOSTS[0]
+        )
+    };
+    let is_down = |states: [&str; 2]| {
+        verify(&[("nodes.yaml", &states.map(node).concat())]).concat().contains("is not Ready")
+    };
+    assert_eq!([is_down(["True", "False"]), is_down(["False", "True"])], [true, false]);
+}
+
+#[test]
 fn missing_evidence_never_passes() {
     let whole = section(HOSTS[0], "facts nvidia-smi", &gpus(8, "580.1"));
     let dir =

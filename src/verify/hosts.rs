@@ -189,9 +189,11 @@ fn memory_problem(system: &System, bytes: f64) -> Option<Problem> {
 
 fn check_nodes(v: &mut Verifier, reported: &BTreeSet<(HostId, &str)>) -> Outcomes {
     let mut outcomes = vec![None; v.c.design.hosts.len()];
-    for node in
-        v.observed.of_kind("Node").map(KubeNode).filter(|node| node.capacity("cpu").is_some())
-    {
+    // As in `aic import`, the last entry of a node counts.
+    let all =
+        v.observed.of_kind("Node").map(KubeNode).filter(|node| node.capacity("cpu").is_some());
+    let last: BTreeMap<&str, KubeNode> = all.clone().map(|node| (node.name(), node)).collect();
+    for node in all.filter(|node| std::ptr::eq(last[node.name()].0, node.0)) {
         let Some(Device::Host(id)) = v.identity.named(node.name()) else { continue };
         let is_down = node
             .0
