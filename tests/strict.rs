@@ -120,7 +120,8 @@ fn correct_files_raise_nothing() {
     let read = |path: &Path| std::fs::read_to_string(path).unwrap();
     let raised = parallel::each(&pairs, 2, |(design, file)| {
         let c = checked(&with_manifest(&read(design), &read(file)));
-        // Two hints also apply to valid files: an object has no schema, and /dev/shm outlives a
+        // Two advice messages also apply to valid files: an object has no schema, and /dev/shm
+        // outlives a
         // crash.
         let diagnostics =
             c.diagnostics.iter().filter(|d| !["AIC1612", "AIC1615"].contains(&d.code));

@@ -160,7 +160,7 @@ pub fn verdict(compilation: &Compilation) -> String {
 fn advice(pieces: usize) -> String {
     match pieces {
         0 => String::new(),
-        n => format!(", {}", names::count_of(n, "hint")),
+        n => format!(", {}", names::count_of(n, "advice message")),
     }
 }
 
@@ -321,6 +321,6 @@ mod tests {
 
     #[test]
     fn advice_count_is_pluralized() {
-        assert_eq!([0, 1, 11].map(advice), ["", ", 1 hint", ", 11 hints"]);
+        assert_eq!([0, 1, 11].map(advice), ["", ", 1 advice message", ", 11 advice messages"]);
     }
 }
