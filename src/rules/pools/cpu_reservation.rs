@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Host, Manager, Pool};
+use crate::design::{Host, Manager, Pool, PoolRole};
 use crate::rules::{Check::Plain, Context, Rule, at_most, cores, report_all};
 
 pub static RULE: Rule = Rule {
@@ -49,10 +49,16 @@ fn reserves_all(pool: &Pool, host: &Host) -> bool {
 
 fn nothing_left(pool: &Pool, host: &Host) -> Diagnostic {
     let (cores, at) = (cores(host), pool.at.field("cpu.reserved_cores"));
+    let help = match pool.role {
+        PoolRole::Declared if cores == 1 => "use hosts with at least 2 cores".into(),
+        PoolRole::Declared => at_most("reserved_cores", (cores / 4).max(1)),
+        // The other pools have no declaration in which to set the field.
+        _ => format!("use hosts with more than {} cores", pool.reserved_cores),
+    };
     RULE.diagnostic(format!(
         "pool `{}` reserves {} of {cores} cores, which leaves none for pods",
         pool.name, pool.reserved_cores
     ))
     .at(at, format!("system `{}` has {cores} cores", host.system.name))
-    .help(at_most("reserved_cores", cores / 4))
+    .help(help)
 }
