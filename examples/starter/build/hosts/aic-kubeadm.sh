@@ -225,15 +225,16 @@ END
 }
 
 do_running_release() { "/proc/$(systemctl show --property MainPID --value kubelet)/exe" --version 2>/dev/null || kubelet --version; }
-check_upgrade_kubelet() { [ "$(do_running_release)" = "Kubernetes $1" ]; }
+# A kubelet of a new minor version can recreate the static pods some seconds after it starts.
+api_server_is_stable() { pid=$(pgrep -ox kube-apiserver) && sleep 60 && kubectl get --raw /readyz && [ -d "/proc/$pid" ]; }
+# The marker makes the next run repeat the step if this one is interrupted.
+check_upgrade_kubelet() { [ "$(do_running_release)" = "Kubernetes $1" ] && [ ! -e $state/upgrading-kubelet ]; }
 do_upgrade_kubelet() {
+  mkdir -p $state && touch $state/upgrading-kubelet
   do_binaries "$1" kubelet kubectl
   aic-host restart-kubelet kubelet
-  [ -e $etc/manifests/kube-apiserver.yaml ] || return 0
-  # A kubelet of a new minor version can recreate the static pods some seconds after it starts.
-  until pid=$(pgrep -ox kube-apiserver) && sleep 60 && kubectl get --raw /readyz && [ -d "/proc/$pid" ]; do
-    sleep 5
-  done
+  [ ! -e $etc/manifests/kube-apiserver.yaml ] || until api_server_is_stable; do sleep 5; done
+  rm $state/upgrading-kubelet
 }
 
 mode="do"
