@@ -31,8 +31,14 @@ SETTINGS = {
         "AIC_UPGRADE_IGNORE": "CreateJob",
         "AIC_UPGRADE_TIMEOUT": "20m",
     },
+    "aic_step_timeout": 3600,
     "aic_kubeconfig": "/var/tmp/kubeconfig",
 }
+AUDIT_PATCH = """patch audit {
+  target = "control-plane/audit-policy.yaml"
+  json   = [{ op = "add", path = "/rules/0", value = { level = "Metadata", resources = [{ group = "scheduling.k8s.io" }] } }]
+}
+"""
 
 
 def edit(old, new):
@@ -67,11 +73,16 @@ def boot_id(address):
     return lab.ssh(address, "cat /proc/sys/kernel/random/boot_id")
 
 
-def relax_probes():
-    """Under emulation, the default probes time out and restart healthy control plane pods."""
-    for name in ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"):
-        probes = {"name": name, "livenessProbe": None, "startupProbe": None, "readinessProbe": None}
-        patch = json.dumps({"spec": {"containers": [probes]}})
+def patch_control_plane():
+    """Adapts the static pods to emulation.
+
+    The default probes time out and restart healthy pods. The API server exits if its start-up hooks
+    take more than a minute, so the Go runtimes get fewer threads and collect garbage less often.
+    """
+    for name, threads in {"etcd": 2, "kube-apiserver": 2, "kube-controller-manager": 1, "kube-scheduler": 1}.items():
+        env = [{"name": "GOMAXPROCS", "value": str(threads)}, {"name": "GOGC", "value": "400"}]
+        probes = dict.fromkeys(["livenessProbe", "startupProbe", "readinessProbe"])
+        patch = json.dumps({"spec": {"containers": [{"name": name, "env": env, **probes}]}})
         directory = "/etc/kubernetes/aic/patches"
         lab.ssh(lab.INITIAL["cp"], f"mkdir -p {directory} && echo '{patch}' >{directory}/{name}9.json")
 
@@ -82,7 +93,7 @@ def start():
     hosts = {name: {"aic_initial_address": address} for name, address in lab.INITIAL.items()}
     Path("/var/tmp/site.json").write_text(json.dumps({"all": {"hosts": hosts}}))
     lab.start()
-    relax_probes()
+    patch_control_plane()
     lab.ssh(lab.INITIAL["cp"], "echo raw data without a signature | dd of=/dev/disk/by-id/nvme-QEMU_NVMe_Ctrl_d0")
 
 
@@ -127,6 +138,23 @@ def plan_does_not_exceed_allocatable():
         for resource in host["allocatable"].keys() - {"ephemeral-storage"}:
             print(" ", host["name"], resource, "planned", host["allocatable"][resource], "real", real[resource])
             assert amount(host["allocatable"][resource]) <= amount(real[resource])
+
+
+def audit_policy_change_restarts_the_api_server():
+    def logged_reads():
+        get("priorityclasses")
+        return int(lab.ssh(CP, "grep -c 'priorityclasses.*kubectl/' /var/log/kubernetes/audit.log", codes=(0, 1)))
+
+    def others():
+        return boot_id(CP), lab.ssh(CP, "pgrep -x etcd; cksum /etc/kubernetes/manifests/kube-apiserver.yaml")
+
+    before, count = others(), logged_reads()
+    assert logged_reads() == count
+    edit("patch smoke_image {", AUDIT_PATCH + "patch smoke_image {")
+    play("site.yml", "--limit", "cp")
+    assert others() == before
+    count = logged_reads()
+    assert wait(lambda: logged_reads() > count, 60)
 
 
 def hugepages_change_drains_and_reboots():
@@ -186,6 +214,7 @@ STAGES = [
     install,
     second_run_changes_nothing,
     plan_does_not_exceed_allocatable,
+    audit_policy_change_restarts_the_api_server,
     kubelet_verdicts,
     hugepages_change_drains_and_reboots,
     broken_network_is_rolled_back,
