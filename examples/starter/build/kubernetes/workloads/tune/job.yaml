@@ -34,6 +34,7 @@ spec:
         - -c
         - |
           import torch, torch.distributed as dist
+          import torch.distributed.nn  # A later import would keep the process group alive.
           dist.init_process_group()
           device = dist.get_node_local_rank() if torch.cuda.is_available() else "cpu"
           model = torch.nn.parallel.DistributedDataParallel(torch.nn.Linear(8, 1).to(device))
@@ -47,6 +48,7 @@ spec:
           ranks = torch.ones(1, device=device)
           dist.all_reduce(ranks)
           print("ranks %d, loss %.3f" % (ranks.item(), loss.item()))
+          del model  # A process group that is still in use can abort the process at exit.
           dist.destroy_process_group()
         image: nvcr.io/nvidia/pytorch:25.10-py3
         # The pool does not pin CPUs, so there is no CPU limit. A limit would only cause throttling.
