@@ -364,7 +364,8 @@ impl ImpactAnalyzer<'_> {
                 None
             }
         };
-        let devices = tables::Table::of(path).map(|_| changed_devices(&kind)).or_else(ports);
+        let devices =
+            tables::Table::of(path).map(|_| changed_devices(&kind, &self.scope)).or_else(ports);
         let fact = fact.filter(|_| devices.as_ref().is_none_or(|devices| !devices.is_empty()));
         let devices = devices.iter().flatten().map(String::as_str).collect();
         self.add(Subject { file: path, devices, ..Subject::default() }, kind, fact);
@@ -484,7 +485,7 @@ fn worse(first: Option<&'static Fact>, second: Option<&'static Fact>) -> Option<
 
 /// Returns the devices with changed table cells. Added rows, rows of removed hosts and cable length
 /// changes do not count, because they move nothing.
-fn changed_devices(kind: &ChangeKind) -> BTreeSet<String> {
+fn changed_devices(kind: &ChangeKind, scope: &super::scope::Scope) -> BTreeSet<String> {
     let ChangeKind::Lines { rows, .. } = kind else { return BTreeSet::new() };
     let device = |row: &Field| match &row.path.0[..] {
         // Renaming a network in the design does not affect hosts.
@@ -493,7 +494,10 @@ fn changed_devices(kind: &ChangeKind) -> BTreeSet<String> {
         }
         _ => None,
     };
-    rows.iter().filter_map(device).collect()
+    let moved = rows.iter().filter_map(tables::moved_switch);
+    let attached = moved.flat_map(|switch| scope.hosts_on(switch));
+    let attached = rustc_hash::FxHashSet::from_iter(attached).into_iter().map(str::to_owned);
+    rows.iter().filter_map(device).chain(attached).collect()
 }
 
 /// A change to the files of hosts that do not exist yet has no impact.

@@ -73,7 +73,7 @@ impl<'a> Scope<'a> {
 
     fn cabling(&self) -> &Cabling {
         self.cabling.get_or_init(|| {
-            let text = self.old.read("network/cables.csv").unwrap_or_default();
+            let text = self.old.read(tables::CABLES).unwrap_or_default();
             let [mut by_device, mut by_fabric]: [FxHashMap<&str, Vec<usize>>; 2] =
                 Default::default();
             for [fabric, a, b] in tables::columns(&text, ["fabric", "a_device", "b_device"]) {
@@ -199,6 +199,12 @@ impl<'a> Scope<'a> {
             || self.cabling().by_fabric.iter().find(|(fabric, _)| is_element(device, fabric));
         let hosts = self.cabling().by_device.get(device).or_else(|| Some(fabric()?.1));
         hosts.cloned().unwrap_or_default()
+    }
+
+    /// The names of the hosts that have a cable to `switch`.
+    pub fn hosts_on(&self, switch: &str) -> impl Iterator<Item = &str> {
+        let hosts = self.cabling().by_device.get(switch).into_iter().flatten();
+        hosts.map(|index| self.plan.hosts[*index].name.as_str())
     }
 
     fn queue(&self, name: &str) -> Touched {

@@ -1,7 +1,5 @@
 //! Compares the CSV tables of a bundle row by row. A renumbered cable counts as unchanged.
 
-use std::cell::LazyCell;
-
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde_json::Value;
 use xxhash_rust::xxh3::xxh3_128;
@@ -18,20 +16,26 @@ pub struct Table {
     /// The columns that identify a row, starting with the device.
     key: [&'static str; 2],
     /// The columns to compare. Cable numbers and lengths are omitted because they depend on the
-    /// endpoints. The last two columns are reported only if they change.
-    compared: [&'static str; 6],
+    /// endpoints. The last column is reported only if it changes.
+    compared: [&'static str; 5],
 }
+
+/// The path of the cable list in the bundle.
+pub const CABLES: &str = "network/cables.csv";
+
+/// Replaces the port in the path of a switch that is in another rack.
+const POSITION: &str = "position";
 
 const TABLES: [Table; 2] = [
     Table {
-        file: "network/cables.csv",
+        file: CABLES,
         key: ["a_device", "a_port"],
-        compared: ["b_device", "b_port", "speed_gbps", "medium", "a_u", "b_rack"],
+        compared: ["b_device", "b_port", "speed_gbps", "medium", "a_u"],
     },
     Table {
         file: "network/addresses.csv",
         key: ["device", "interface"],
-        compared: ["network", "address", "gateway", "vlan", "prefix_length", ""],
+        compared: ["network", "address", "gateway", "vlan", "prefix_length"],
     },
 ];
 
@@ -77,15 +81,15 @@ impl Table {
         TABLES.iter().find(|table| table.file == path)
     }
 
-    fn names(&self) -> [&'static str; 8] {
-        let ([device, port], [a, b, c, d, e, f]) = (self.key, self.compared);
-        [device, port, a, b, c, d, e, f]
+    fn names(&self) -> [&'static str; 7] {
+        let ([device, port], [a, b, c, d, e]) = (self.key, self.compared);
+        [device, port, a, b, c, d, e]
     }
 
     /// Hashes the key and the compared cells of each row.
     fn hashes(&self, text: &str) -> Vec<u128> {
         let mut joined = String::new();
-        let hash = |cells: [&str; 8]| {
+        let hash = |cells: [&str; 7]| {
             joined.clear();
             cells.iter().for_each(|cell| joined.extend([cell, ","]));
             xxh3_128(joined.as_bytes())
@@ -94,7 +98,7 @@ impl Table {
     }
 
     /// Parses the rows for which `wanted` is true.
-    fn rows<'a>(&self, text: &'a str, wanted: Vec<bool>) -> Vec<(Key<'a>, [&'a str; 6])> {
+    fn rows<'a>(&self, text: &'a str, wanted: Vec<bool>) -> Vec<(Key<'a>, [&'a str; 5])> {
         let (mut lines, mut buffer) = (text.lines(), Vec::new());
         let indices = column_indices(lines.next().unwrap_or(""), self.names());
         let mut seen: FxHashMap<(&str, &str), usize> = FxHashMap::default();
@@ -115,7 +119,7 @@ impl Table {
             self.rows(text, missing(&hashes[*side], &hashes[1 - side]))
         });
         drop(hashes);
-        let new_rows: FxHashMap<Key, [&str; 6]> = after.iter().copied().collect();
+        let new_rows: FxHashMap<Key, [&str; 5]> = after.iter().copied().collect();
         let old_keys: FxHashSet<Key> = before.iter().map(|(key, _)| *key).collect();
         let mut out = Vec::new();
         for (key, cells) in &before {
@@ -124,30 +128,19 @@ impl Table {
                 None => out.push(row(*key, Some(cells), None)),
             }
         }
-        // A renamed rack moves nothing.
-        let racks = |text| {
-            LazyCell::new(move || {
-                FxHashSet::from_iter(columns(text, ["a_rack", "b_rack"]).flatten())
-            })
-        };
-        let (old_racks, new_racks) = (racks(old), racks(new));
-        out.retain(|field| {
-            let [from, to] = [&field.old, &field.new].map(|rack| rack.as_ref()?.as_str());
-            !matches!(field.path.0.get(2), Some(Step::Key(column)) if column == "b_rack")
-                || from.is_some_and(|rack| new_racks.contains(rack))
-                || to.is_some_and(|rack| old_racks.contains(rack))
-        });
         let added = after.iter().filter(|(key, _)| !old_keys.contains(key));
         out.extend(added.map(|(key, cells)| row(*key, None, Some(cells))));
+        if self.file == CABLES {
+            out.extend(moved_switches(old, new));
+        }
         out
     }
 
     /// The cells of a row that differ.
-    fn changed(&self, key: Key, old: &[&str; 6], new: &[&str; 6]) -> Vec<Field> {
+    fn changed(&self, key: Key, old: &[&str; 5], new: &[&str; 5]) -> Vec<Field> {
         let cells = self.compared.iter().zip(old.iter().zip(new));
         cells
             .filter(|(_, (old, new))| old != new)
-            .filter(|(column, _)| **column != "b_rack" || old[0] == new[0])
             .map(|(column, (old, new))| Field {
                 path: path(key, Some(column)),
                 old: Some((*old).into()),
@@ -155,6 +148,37 @@ impl Table {
             })
             .collect()
     }
+}
+
+/// One changed cell for each device at the far end of a cable that is now in another rack.
+fn moved_switches(old: &str, new: &str) -> Vec<Field> {
+    let [(before, old_racks), (after, new_racks)] = parallel::both(&[old, new], |text| {
+        let (mut switches, mut racks) = (FxHashMap::default(), FxHashSet::default());
+        for [near, switch, rack] in columns(text, ["a_rack", "b_device", "b_rack"]) {
+            switches.insert(switch, rack);
+            racks.extend([near, rack]);
+        }
+        (switches, racks)
+    });
+    let moved = before.iter().filter_map(|(switch, from)| {
+        let to = after.get(switch).filter(|to| *to != from)?;
+        // A renamed rack moves nothing.
+        (new_racks.contains(from) || old_racks.contains(to)).then_some([*switch, *from, *to])
+    });
+    let mut moved = Vec::from_iter(moved);
+    moved.sort_unstable();
+    let field = |[switch, from, to]: [&str; 3]| Field {
+        path: path((switch, POSITION, 1), Some("rack")),
+        old: Some(from.into()),
+        new: Some(to.into()),
+    };
+    moved.into_iter().map(field).collect()
+}
+
+/// The name of the switch, if `field` says that it is in another rack.
+pub fn moved_switch(field: &Field) -> Option<&str> {
+    let [switch, port] = name(field);
+    (port == POSITION).then_some(switch)
 }
 
 /// Whether each of `hashes` is missing from `others`. Most rows of two tables are equal, and only
@@ -165,7 +189,7 @@ fn missing(hashes: &[u128], others: &[u128]) -> Vec<bool> {
 }
 
 /// An added or removed row.
-fn row(key: Key, old: Option<&[&str; 6]>, new: Option<&[&str; 6]>) -> Field {
+fn row(key: Key, old: Option<&[&str; 5]>, new: Option<&[&str; 5]>) -> Field {
     Field { path: path(key, None), old: old.map(row_value), new: new.map(row_value) }
 }
 
@@ -176,7 +200,7 @@ fn path((device, port, _): Key, column: Option<&str>) -> Path {
 }
 
 /// Joins the cells of a row into one value.
-fn row_value(cells: &[&str; 6]) -> Value {
+fn row_value(cells: &[&str; 5]) -> Value {
     let filled: Vec<&str> = cells[..4].iter().copied().filter(|cell| !cell.is_empty()).collect();
     filled.join(" ").into()
 }

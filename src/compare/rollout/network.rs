@@ -3,14 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::super::fields::Field;
-use super::super::tables::{self, Rows, name};
+use super::super::tables::{self, CABLES, Rows, moved_switch, name};
 use super::super::{Change, ChangeKind, Side};
 use super::stages::{Stage, is_cabling, stops_pods};
 use super::{Action, Rollout, Task, names};
 use crate::base::compact::map_of;
 use crate::base::names::count_of;
-
-const CABLES: &str = "network/cables.csv";
 
 fn rows(change: &Change) -> Rows<'_> {
     match &change.what {
@@ -22,7 +20,8 @@ fn rows(change: &Change) -> Rows<'_> {
 /// Describes each changed cable with its old and new ends. The changed cells do not have all ends.
 pub(in crate::compare) fn moved_cables(changes: &[Change], sides: [&Side; 2]) -> Vec<String> {
     let changed = changes.iter().flat_map(|change| rows(change).changed);
-    let moved = BTreeSet::from_iter(changed.map(|cells| name(&cells[0])));
+    let cables = changed.map(|cells| &cells[0]).filter(|cell| moved_switch(cell).is_none());
+    let moved = BTreeSet::from_iter(cables.map(name));
     if moved.is_empty() {
         return Vec::new();
     }
@@ -85,7 +84,7 @@ impl Rollout<'_> {
         let title =
             if is_late { "Cables and ports of the removed hosts" } else { "Switches and cables" };
         let mut task = Task::new(title, &changes);
-        let Rows { new, removed, .. } =
+        let Rows { new, removed, changed } =
             changes.iter().find(|c| is_cabling(c)).map(|c| rows(c)).unwrap_or_default();
         let leaving = names(&self.leaving);
         let (theirs, others): (Vec<&Field>, Vec<_>) =
@@ -120,6 +119,12 @@ impl Rollout<'_> {
             let first = "mount, start and configure any new switches before you move a cable";
             task.actions.push(Action::Do(first.into(), added.collect()));
         }
+        let switches = Vec::from_iter(changed.iter().filter_map(|cells| {
+            let [from, to] = [&cells[0].old, &cells[0].new].map(|rack| rack.as_ref()?.as_str());
+            Some(format!("{} in {} moves to {}", moved_switch(&cells[0])?, from?, to?))
+        }));
+        let text = "move these switches with their cables, whose new lengths are in cables.csv:";
+        task.actions.extend((!switches.is_empty()).then(|| Action::Do(text.into(), switches)));
         let how = "move one at a time, after the previous link has come up";
         task.actions.extend(listed(how, self.comparison.moved_cables.clone()));
         let plug = match reuses_ports {

@@ -76,7 +76,7 @@ fn needs_no_action(change: &Change) -> bool {
 
 /// Whether the change adds, removes or moves cables.
 pub(super) fn is_cabling(change: &Change) -> bool {
-    change.file == "network/cables.csv"
+    change.file == crate::compare::tables::CABLES
         && matches!(&change.what, ChangeKind::Lines { rows, .. } if !rows.is_empty())
 }
 
