@@ -21,7 +21,9 @@ pub fn parts<T: Sync, R: Send>(
     if threads < 2 {
         return vec![work(items)];
     }
-    let chunks = Vec::from_iter(items.chunks(items.len().div_ceil(threads * 256)));
+    // Each chunk may fill its own caches, so cheap items need larger chunks.
+    let size = items.len().div_ceil(threads * 256).max(threshold / 8);
+    let chunks = Vec::from_iter(items.chunks(size));
     let results = Vec::from_iter(chunks.iter().map(|_| Mutex::new(None)));
     run(threads, chunks.len(), &|index| {
         let result = work(chunks[index]);

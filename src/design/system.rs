@@ -109,7 +109,8 @@ impl Device {
     /// The name without brackets, such as `rail3` or `bmc`. Used for ports that have no chassis
     /// label.
     pub fn flat(&self) -> String {
-        self.index.map_or(self.name.clone(), |i| format!("{}{i}", self.name))
+        let mut number = itoa::Buffer::new();
+        [self.name.as_str(), self.index.map_or("", |index| number.format(index))].concat()
     }
 }
 

@@ -115,6 +115,16 @@ pub fn unmirrored(compilation: &Compilation) -> Artifacts {
     patched(compilation).0
 }
 
+/// Like [`unmirrored`], for a bundle that will be written. Lowering uses one thread, so another one
+/// prepares `plan.json`.
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) fn prepared(c: &Compilation) -> Artifacts {
+    let (plan, mut artifacts) =
+        crate::base::parallel::join(true, || plan::prepare(c), || unmirrored(c));
+    artifacts.files.insert("plan.json".into(), Content::Stream(plan));
+    artifacts
+}
+
 /// Like [`unmirrored`], but also returns the diagnostics of the patches.
 pub(crate) fn patched(compilation: &Compilation) -> (Artifacts, Vec<crate::base::Diagnostic>) {
     let mut artifacts = Artifacts::default();

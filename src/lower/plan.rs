@@ -25,8 +25,20 @@ use crate::topology::{FabricPlan, analysis, materials, path};
 /// # Errors
 /// Returns any I/O error from `out`.
 pub fn write(compilation: &Compilation, out: &mut dyn Write) -> io::Result<()> {
+    write_plan(&plan(compilation), out)
+}
+
+/// Analyses the fabrics and failures now, and returns a faster equivalent of [`write`].
+#[cfg(not(target_arch = "wasm32"))]
+pub(super) fn prepare(c: &Compilation) -> super::Stream {
+    let points = single_points(c);
+    c.design.fabrics.ids().into_iter().for_each(|id| _ = c.topology.analysis(&c.design, id));
+    Box::new(move |c, out| write_plan(&plan_with(c, points.clone()), out))
+}
+
+fn write_plan(plan: &Plan, out: &mut dyn Write) -> io::Result<()> {
     let mut buffer = io::BufWriter::with_capacity(1 << 16, out);
-    serde_json::to_writer_pretty(&mut buffer, &plan(compilation))?;
+    serde_json::to_writer_pretty(&mut buffer, plan)?;
     buffer.write_all(b"\n")?;
     buffer.flush()
 }
@@ -356,11 +368,15 @@ fn floor_u64(value: Option<Rational>) -> Option<u64> {
 
 /// The plan of a compilation.
 pub fn plan(c: &Compilation) -> Plan<'_> {
+    plan_with(c, single_points(c))
+}
+
+fn plan_with(c: &Compilation, single_points_of_failure: Vec<serde_json::Value>) -> Plan<'_> {
     let d = &c.design;
     Plan {
         format: 1,
         defaults: Some(c.design.lock.generation() as u8).filter(|number| *number > 1),
-        single_points_of_failure: single_points(c),
+        single_points_of_failure,
         gateways: c.design.gateways.iter().map(|entry| gateway(&c.design, entry)).collect(),
         cluster: Cluster {
             name: &d.cluster.name,

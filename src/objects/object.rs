@@ -215,9 +215,10 @@ fn names_first(value: &mut Value) {
     match value {
         Value::Object(map) => {
             for first in ["namespace", "name", "key"] {
-                if let Some(text) = map.get(first).filter(|v| v.is_string()).cloned() {
-                    map.shift_remove(first);
-                    map.shift_insert(0, first.to_owned(), text);
+                // Most maps are small, so a search is faster than hashing.
+                let is_later = map.iter().skip(1).any(|(key, v)| key == first && v.is_string());
+                if is_later && let Some((key, text)) = map.shift_remove_entry(first) {
+                    map.shift_insert(0, key, text);
                 }
             }
             map.values_mut().for_each(names_first);

@@ -8,7 +8,7 @@ use super::addresses::{pods_own_addresses, port_interface};
 use super::device_of;
 pub use super::mac_table::COLUMNS;
 use super::mac_table::MacTable;
-use crate::base::compact::{IntoMap as _, Order as _};
+use crate::base::compact::IntoMap as _;
 use crate::base::names::{list_of, nearest};
 use crate::base::{FileId, Span, Table, sheet};
 use crate::design::{
@@ -40,14 +40,31 @@ fn fabric_ports(fabric: &Fabric) -> impl Iterator<Item = &PortRef> {
 
 /// Returns the host-configured ports that have no predefined interface name, in host order.
 pub fn unnamed(design: &Design) -> Vec<Port> {
+    let mut ports = unnamed_ports(design);
+    ports.sort_by_key(|(_, port)| port.host);
+    ports.into_iter().flat_map(|(id, port)| on_planes(design, id, port)).collect()
+}
+
+/// Whether [`unnamed`] returns any port.
+pub(crate) fn has_unnamed(design: &Design) -> bool {
+    !unnamed_ports(design).is_empty()
+}
+
+/// The number of ports that [`unfound`] returns.
+pub(crate) fn count_unfound(design: &Design) -> usize {
+    let count = |(id, port): (FabricId, PortRef)| match &design.hosts[port.host].macs {
+        macs if macs.is_empty() => design.fabrics[id].device_planes().max(1) as usize,
+        macs => on_planes(design, id, port).filter(|p| !macs.contains_key(&p.interface)).count(),
+    };
+    unnamed_ports(design).into_iter().map(count).sum()
+}
+
+fn unnamed_ports(design: &Design) -> Vec<(FabricId, PortRef)> {
     if design.cluster.distribution.is_cloud() || design.cluster.has(Existing::Kubernetes) {
         return Vec::new();
     }
     let pools = design.pools_of_hosts();
-    let fabrics = design.fabrics.ids().into_iter();
-    let mut out: Vec<Port> = fabrics.flat_map(|id| unnamed_on(design, id, &pools)).collect();
-    out.order_by_key(|port| port.port.host);
-    out
+    design.fabrics.ids().into_iter().flat_map(|id| unnamed_on(design, id, &pools)).collect()
 }
 
 /// Returns a fabric's unnamed ports in `attach` order.
@@ -55,7 +72,7 @@ fn unnamed_on(
     design: &Design,
     id: FabricId,
     pools: &Table<Host, Option<PoolId>>,
-) -> impl Iterator<Item = Port> {
+) -> impl Iterator<Item = (FabricId, PortRef)> {
     let fabric = &design.fabrics[id];
     let numbered = design.networks.iter().any(|network| network.fabric == id);
     // An InfiniBand port needs a network interface only if the host has an IP address on it.
@@ -64,7 +81,7 @@ fn unnamed_on(
     };
     let ports = fabric_ports(fabric).filter(is_interface);
     let unnamed = ports.filter(move |port| has_no_name(design, **port));
-    unnamed.flat_map(move |port| on_planes(design, id, *port))
+    unnamed.map(move |port| (id, *port))
 }
 
 fn has_no_name(design: &Design, port: PortRef) -> bool {

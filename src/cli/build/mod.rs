@@ -176,7 +176,7 @@ fn artifacts_of(
     crds: Option<&[(String, String)]>,
     levels: &Levels,
 ) -> Result<Artifacts, String> {
-    let bundle = bundle.unwrap_or_else(|| lower::unmirrored(c));
+    let bundle = bundle.unwrap_or_else(|| lower::prepared(c));
     let artifacts = lower::mirrored(c, bundle);
     if let Some(crds) = crds {
         c.report(Stage::Command, crate::check::against_crds(&artifacts, crds)?, levels);

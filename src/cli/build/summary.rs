@@ -97,7 +97,7 @@ fn files_line(dir: &Path, written: Written, files: usize) -> String {
 
 /// Returns a reminder to fill in MAC addresses, if any are missing.
 fn ports_line(d: &Design, dir: &Path) -> Option<String> {
-    let missing = nics::unfound(d).len();
+    let missing = nics::count_unfound(d);
     (missing > 0).then(|| {
         format!(
             "  {} without a MAC address: fill in {} and build again",

@@ -15,16 +15,16 @@ use crate::topology::{End, LinkPlan, nics};
 
 /// Writes `hosts/nics.csv` if any port has an unknown name.
 pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
-    if !nics::unnamed(&c.design).is_empty() {
+    if nics::has_unnamed(&c.design) {
         artifacts.stream("hosts/nics.csv", table);
     }
 }
 
 /// The note about MAC addresses for the hosts README.
 pub fn note(c: &Compilation) -> Option<String> {
-    let missing = nics::unfound(&c.design).len();
+    let missing = nics::count_unfound(&c.design);
     let fill = if missing > 0 { missing_macs_note(missing) } else { String::new() };
-    (!nics::unnamed(&c.design).is_empty()).then(|| {
+    nics::has_unnamed(&c.design).then(|| {
         format!(
             "\nLinux interface names depend on the PCI slot, so `aic` cannot predict them. The \
             network configuration matches ports by MAC address and assigns the names used in this \

@@ -44,7 +44,11 @@ impl<'w> Rows<'w> {
 
     /// Writes an escaped value.
     fn cell(&mut self, text: &str) -> &mut Self {
-        self.buffer.extend_from_slice(cell(text).as_bytes());
+        // All characters that need quotes come before `-`.
+        match text.bytes().fold(u8::MAX, u8::min) >= b'-' {
+            true => self.buffer.extend_from_slice(text.as_bytes()),
+            false => self.buffer.extend_from_slice(cell(text).as_bytes()),
+        }
         self
     }
 

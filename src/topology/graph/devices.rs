@@ -146,11 +146,16 @@ impl<'a> Devices<'a> {
         causes().find(is_wanted).or_else(|| outer.filter_map(|c| self.around(c, is_wanted)).next())
     }
 
+    /// Whether the design has virtual machines.
+    pub fn has_guests(self) -> bool {
+        let any = || self.design.hosts.iter().any(|host| host.machine.is_some());
+        *self.topology.graph.has_guests.get_or_init(any)
+    }
+
     /// The virtual machines on a host.
     pub fn guests(self, host: HostId) -> impl Iterator<Item = HostId> + use<'a> {
         // Most designs have none, and a plain check then needs no containment graph.
-        let any = || self.design.hosts.iter().any(|host| host.machine.is_some());
-        let graph = self.topology.graph.has_guests.get_or_init(any).then(|| self.containment());
+        let graph = self.has_guests().then(|| self.containment());
         let inside = graph.map(|graph| graph.dependents.neighbors(Device::Host(host)));
         (inside.into_iter().flatten())
             .filter_map(|device| if let Device::Host(guest) = device { Some(guest) } else { None })

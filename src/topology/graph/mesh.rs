@@ -209,10 +209,12 @@ impl Mesh {
         }
     }
 
+    #[inline]
     pub fn vertex(&self, switch: SwitchId) -> Option<usize> {
         self.switches.contains(switch).then(|| switch.index() - self.switches.first.index())
     }
 
+    #[inline]
     pub fn switch(&self, vertex: usize) -> Option<SwitchId> {
         (vertex < self.switches.len()).then(|| self.switches.first.plus(vertex))
     }
@@ -221,6 +223,7 @@ impl Mesh {
         &self.ports
     }
 
+    #[inline]
     pub fn ports_of(&self, host: HostId) -> &[Port] {
         let (start, end) = self.port_ranges[host];
         &self.ports[start as usize..end as usize]
@@ -231,6 +234,7 @@ impl Mesh {
         self.vertex(switch).map_or(&[], |vertex| &self.hosts_at[vertex])
     }
 
+    #[inline]
     pub fn is_lost(&self, vertex: usize, lost: &Lost) -> bool {
         self.switch(vertex).is_some_and(|switch| lost.switches.contains(&switch))
     }

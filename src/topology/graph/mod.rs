@@ -85,6 +85,7 @@ impl Topology {
 }
 
 impl<'a> Graph<'a> {
+    #[inline]
     pub fn mesh(&self, fabric: FabricId) -> &'a Mesh {
         let meshes = &self.topology.graph.meshes;
         meshes.get_or_init(|| self.design.fabrics.map(|_| OnceLock::new()))[fabric]
@@ -121,7 +122,9 @@ impl<'a> Graph<'a> {
             hosts.extend(self.mesh(*fabric).ports().iter().map(|port| port.at.host));
         }
         let devices = self.topology.devices(self.design);
-        hosts.extend(Vec::from_iter(hosts.iter().flat_map(|host| devices.guests(*host))));
+        if devices.has_guests() {
+            hosts.extend(Vec::from_iter(hosts.iter().flat_map(|host| devices.guests(*host))));
+        }
         hosts.sort_unstable();
         hosts.dedup();
         hosts
@@ -152,12 +155,17 @@ impl<'a> Graph<'a> {
 
     pub fn is_up(&self, fabric: FabricId, port: &Port) -> bool {
         let lost = self.lost;
+        let is_guest = self.design.hosts[port.at.host].machine.is_some();
         !(lost.hosts.contains(&port.at.host)
             || lost.ports.contains(&port.at)
             || port.link.is_some_and(|link| lost.links.contains(&link))
             || self.mesh(fabric).is_lost(port.vertex as usize, lost)
-            || (self.bridge(port.at.host, fabric))
-                .is_some_and(|(machine, via)| self.is_cut_off(via.fabric, machine)))
+            || is_guest && self.has_lost_bridge(fabric, port.at.host))
+    }
+
+    fn has_lost_bridge(&self, fabric: FabricId, guest: HostId) -> bool {
+        let bridge = self.bridge(guest, fabric);
+        bridge.is_some_and(|(machine, via)| self.is_cut_off(via.fabric, machine))
     }
 
     /// Whether a port is up and in the main piece of its plane or rail.

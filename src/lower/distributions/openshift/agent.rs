@@ -12,7 +12,7 @@ use crate::topology::nics;
 
 /// Whether all MAC addresses are known. The agent uses them to identify hosts.
 pub fn has_all_macs(c: &Compilation) -> bool {
-    c.design.node_network().is_some() && nics::unfound(&c.design).is_empty()
+    c.design.node_network().is_some() && nics::count_unfound(&c.design) == 0
 }
 
 /// Builds the AgentConfig.

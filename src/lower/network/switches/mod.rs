@@ -315,7 +315,7 @@ impl<'a> SwitchView<'a> {
         let [a, b] = super::ends(self.c, link);
         let upper = link.b.switch() == Some(self.id);
         let (end, (device, port)) = if upper { (link.a, a) } else { (link.b, b) };
-        let mut result = self.unnumbered(slot, rate, format!("{device} {port}"), Some(end));
+        let mut result = self.unnumbered(slot, rate, [&*device, " ", &*port].concat(), Some(end));
         match end {
             End::Switch(other, _) => self.assign_trunk_addresses(&mut result, id, other, upper),
             End::Host(port) => result.address = self.address_towards(port, link.plane),

@@ -17,15 +17,49 @@ struct Tree {
     text: String,
 }
 
+/// A key or value. Most are strings, which need no formatting.
+trait Word {
+    fn add_to(&self, text: &mut String);
+}
+
+impl<T: Word + ?Sized> Word for &T {
+    fn add_to(&self, text: &mut String) {
+        (**self).add_to(text);
+    }
+}
+
+macro_rules! words {
+    (|$word:ident, $text:ident| $add:expr; $($kind:ty),*) => {$(
+        impl Word for $kind {
+            fn add_to(&self, $text: &mut String) {
+                let $word = self;
+                $add;
+            }
+        }
+    )*};
+}
+
+words!(|word, text| text.push_str(word); str, String);
+words!(|word, text| text.push_str(itoa::Buffer::new().format(*word));
+    u8, u16, u32, i32, i64, usize);
+words!(|word, text| _ = write!(text, "{word}");
+    IpAddr, std::net::Ipv4Addr, std::fmt::Arguments<'_>);
+
 impl Tree {
+    /// Writes the indentation and a key.
+    fn start(&mut self, depth: usize, key: impl Word) {
+        self.indent(depth);
+        key.add_to(&mut self.text);
+    }
+
     fn indent(&mut self, depth: usize) {
         const SPACES: &str = "                                ";
         self.text.push_str(&SPACES[..(depth * 2).min(SPACES.len())]);
     }
 
-    fn key(&mut self, depth: usize, key: impl std::fmt::Display) {
-        self.indent(depth);
-        let _ = writeln!(self.text, "{key}:");
+    fn key(&mut self, depth: usize, key: impl Word) {
+        self.start(depth, key);
+        self.text.push_str(":\n");
     }
 
     /// Writes nested keys.
@@ -35,14 +69,16 @@ impl Tree {
         }
     }
 
-    fn empty(&mut self, depth: usize, key: impl std::fmt::Display) {
-        self.indent(depth);
-        let _ = writeln!(self.text, "{key}: {{}}");
+    fn empty(&mut self, depth: usize, key: impl Word) {
+        self.start(depth, key);
+        self.text.push_str(": {}\n");
     }
 
-    fn value(&mut self, depth: usize, key: impl std::fmt::Display, value: impl std::fmt::Display) {
-        self.indent(depth);
-        let _ = writeln!(self.text, "{key}: {value}");
+    fn value(&mut self, depth: usize, key: &str, value: impl Word) {
+        self.start(depth, key);
+        self.text.push_str(": ");
+        value.add_to(&mut self.text);
+        self.text.push('\n');
     }
 
     fn enable(&mut self, depth: usize) {
@@ -79,11 +115,12 @@ impl Tree {
     }
 
     /// Writes a quoted string from the design. Device and port names need no escaping.
-    fn quoted(&mut self, depth: usize, key: impl std::fmt::Display, value: &str) {
-        if value.contains(['"', '\\']) || value.chars().any(char::is_control) {
-            self.value(depth, key, serde_json::Value::from(value));
+    fn quoted(&mut self, depth: usize, key: &str, value: &str) {
+        if value.bytes().all(|byte| matches!(byte, b' '..=b'~') && byte != b'"' && byte != b'\\') {
+            self.start(depth, key);
+            self.text.extend([": \"", value, "\"\n"]);
         } else {
-            self.value(depth, key, format_args!("\"{value}\""));
+            self.value(depth, key, serde_json::Value::from(value).to_string());
         }
     }
 }
