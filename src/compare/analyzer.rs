@@ -365,7 +365,7 @@ impl ImpactAnalyzer<'_> {
             }
         };
         let devices =
-            tables::Table::of(path).map(|_| changed_devices(&kind, &self.scope)).or_else(ports);
+            tables::Table::of(path).map(|_| changed_devices(&kind, self.scope)).or_else(ports);
         let fact = fact.filter(|_| devices.as_ref().is_none_or(|devices| !devices.is_empty()));
         let devices = devices.iter().flatten().map(String::as_str).collect();
         self.add(Subject { file: path, devices, ..Subject::default() }, kind, fact);
