@@ -324,7 +324,14 @@ END
     # kubeadm runs the CoreDNS checks even if the add-on is disabled, and they fail without a Corefile.
     corefile=$(kubectl -n kube-system get configmap coredns --ignore-not-found -o name)
     [ -n "$corefile" ] || ignored=CoreDNSUnsupportedPlugins,CoreDNSMigration${ignored:+,$ignored}
-    kubeadm upgrade apply "$1" --yes --config $etc/aic/upgrade.yaml --ignore-preflight-errors="$ignored"
+    # kubeadm first waits 15 seconds for a test Job. After a restart of the API server, the
+    # controller manager and the scheduler can need minutes to return.
+    errors=$etc/aic/upgrade.log tries=0
+    until kubeadm upgrade apply "$1" --yes --config $etc/aic/upgrade.yaml --ignore-preflight-errors="$ignored" 2>$errors; do
+      if ! grep -q 'ERROR CreateJob' $errors || [ $((tries += 1)) -gt 12 ]; then cat $errors >&2 && exit 1; fi
+      sleep 15
+    done
+    cat $errors >&2 && rm $errors
   else
     kubeadm upgrade node --config $etc/aic/upgrade.yaml
   fi
