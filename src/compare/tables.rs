@@ -155,13 +155,15 @@ fn moved_switches(old: &str, new: &str) -> Vec<Field> {
     let [(before, old_racks), (after, new_racks)] = parallel::both(&[old, new], |text| {
         let (mut switches, mut racks) = (FxHashMap::default(), FxHashSet::default());
         for [near, switch, rack] in columns(text, ["a_rack", "b_device", "b_rack"]) {
-            switches.insert(switch, rack);
+            // The rows of an edited table can disagree, so keep the lowest and highest rack.
+            let [low, high] = switches.entry(switch).or_insert([rack; 2]);
+            (*low, *high) = (rack.min(*low), rack.max(*high));
             racks.extend([near, rack]);
         }
         (switches, racks)
     });
-    let moved = before.iter().filter_map(|(switch, from)| {
-        let to = after.get(switch).filter(|to| *to != from)?;
+    let moved = before.iter().filter_map(|(switch, racks)| {
+        let (from, to) = racks.iter().zip(after.get(switch)?).find(|(from, to)| from != to)?;
         // A renamed rack moves nothing.
         (new_racks.contains(from) || old_racks.contains(to)).then_some([*switch, *from, *to])
     });
@@ -249,4 +251,16 @@ impl std::fmt::Display for Rows<'_> {
 /// Returns the device and port that identify the row of `field`.
 pub fn name(field: &Field) -> [&str; 2] {
     [0, 1].map(|step| if let Some(Step::Key(key)) = field.path.0.get(step) { &**key } else { "" })
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn one_row_with_another_rack_is_a_change() {
+        let old = "a_rack,b_device,b_rack\nr0,leaf,r1\nr0,leaf,r1\n";
+        let new = old.replacen("leaf,r1", "leaf,r0", 1);
+        assert_eq!(super::moved_switches(old, &new).len(), 1);
+        assert_eq!(super::moved_switches(&new, old).len(), 1);
+        assert!(super::moved_switches(old, old).is_empty());
+    }
 }
