@@ -288,11 +288,19 @@ fn differences<'a>(
         }
         Ok::<_, String>(found)
     };
+    let read = |path: &str, (side, age): &(&Side, &str)| -> Result<Option<String>, String> {
+        let text = side.try_read(path)?;
+        if let (Some(table), Some(text)) = (tables::Table::of(path), &text) {
+            table.validate(text).map_err(|fault| format!("{path} in the {age} bundle: {fault}"))?;
+        }
+        Ok(text)
+    };
+    let sides = [(old, "old"), (new, "new")];
     let small = parallel::each(&paths, 2, |path| {
         (!LARGE.contains(&path.as_str()))
-            .then(|| find(path, [old.try_read(path), new.try_read(path)]))
+            .then(|| find(path, sides.each_ref().map(|side| read(path, side))))
     });
-    let large = |path: &str| find(path, parallel::both(&[old, new], |side| side.try_read(path)));
+    let large = |path: &str| find(path, parallel::both(&sides, |side| read(path, side)));
     let all = paths.into_iter().zip(small);
     all.map(|(path, found)| Ok((path.as_str(), found.unwrap_or_else(|| large(path))?))).collect()
 }

@@ -71,8 +71,14 @@ fn select<'a, const N: usize>(
 
 /// The index of each named column in the header, or `usize::MAX` if it is missing.
 fn column_indices<const N: usize>(header: &str, names: [&str; N]) -> [usize; N] {
-    let header: Vec<&str> = header.split(',').collect();
+    let header: Vec<&str> = header.trim_start_matches('\u{feff}').split(',').collect();
     names.map(|name| header.iter().position(|column| *column == name).unwrap_or(usize::MAX))
+}
+
+/// Counts the occurrences of `byte`. One-byte sums let the compiler use vector instructions.
+fn count_byte(text: &str, byte: u8) -> usize {
+    let count = |chunk: &[u8]| chunk.iter().fold(0, |n: u8, b| n.wrapping_add((*b == byte).into()));
+    text.as_bytes().chunks(128).map(|chunk| usize::from(count(chunk))).sum()
 }
 
 impl Table {
@@ -84,6 +90,30 @@ impl Table {
     fn names(&self) -> [&'static str; 7] {
         let ([device, port], [a, b, c, d, e]) = (self.key, self.compared);
         [device, port, a, b, c, d, e]
+    }
+
+    /// Rejects a table without a compared column, or with an incomplete row. Its rows would
+    /// otherwise count as added or removed, which affects no host.
+    pub(super) fn validate(&self, text: &str) -> Result<(), String> {
+        let header = text.lines().next().unwrap_or("");
+        let mut indices = self.names().into_iter().zip(column_indices(header, self.names()));
+        if let Some((name, _)) = indices.find(|(_, index)| *index == usize::MAX) {
+            return Err(format!("the header has no column `{name}`"));
+        }
+        // Counting the separators is much faster than parsing, and suffices for a generated table.
+        let cells = count_byte(header, b',') + 1;
+        if text.ends_with('\n') && count_byte(text, b',') == (cells - 1) * count_byte(text, b'\n') {
+            return Ok(());
+        }
+        let mut reader = csv::ReaderBuilder::new().flexible(true).from_reader(text.as_bytes());
+        match reader.byte_records().flatten().find(|row| row.len() != cells) {
+            Some(row) => Err(format!(
+                "line {} has {}, but the header has {cells}",
+                row.position().map_or(0, csv::Position::line),
+                count_of(row.len(), "cell"),
+            )),
+            None => Ok(()),
+        }
     }
 
     /// Hashes the key and the compared cells of each row.

@@ -120,6 +120,39 @@ fn an_allowance_can_name_one_change_and_passwords_stay_hidden() {
 }
 
 #[test]
+fn a_damaged_table_is_an_error() {
+    let dir = directory(&[("cluster.aic", DESIGN), ("a.py", "")]);
+    let run = |arguments: &[&str]| aic(dir.path(), arguments);
+    assert_eq!((run(&["build"]).0, run(&["build", "-o", "good"]).0), (0, 0));
+    for file in ["network/cables.csv", "network/addresses.csv"] {
+        let path = dir.path().join("build").join(file);
+        let text = std::fs::read_to_string(&path).unwrap();
+        let header = text.lines().next().unwrap();
+        for (damaged, fault) in [
+            (String::new(), "the header has no column"),
+            ("junk\n".to_owned(), "the header has no column"),
+            (text.replace(',', ";"), "the header has no column"),
+            (format!("{header}\ncp-0,eth"), "line 2 has 2 cells"),
+            (text.replacen('\n', "\n<<<<<<< HEAD\n", 1), "line 2 has 1 cell,"),
+        ] {
+            std::fs::write(&path, damaged).unwrap();
+            for (old, new, age) in [("good", "build", "new"), ("build", "good", "old")] {
+                let (code, _, errors) = run(&["diff", old, new]);
+                let expected = format!("{file} in the {age} bundle: {fault}");
+                assert!(code == 2 && errors.contains(&expected), "{code} {errors}");
+            }
+            let (code, out, _) = run(&["build", "--check"]);
+            assert!(code == 1 && out.contains(fault), "{code} {out}");
+        }
+        // A spreadsheet adds a byte order mark and changes the line ends.
+        std::fs::write(&path, format!("\u{feff}{}", text.trim_end().replace('\n', "\r\n")))
+            .unwrap();
+        assert_eq!(run(&["diff", "good", "build"]).0, 0);
+        std::fs::write(&path, text).unwrap();
+    }
+}
+
+#[test]
 fn a_removed_site_fails_the_gate() {
     let sites = "[project]\nsites = [\"sites/*.aic\"]\n";
     let design = DESIGN.replace("files = \"a.py\",", "");

@@ -273,15 +273,17 @@ fn staleness(
     if differ == 0 {
         return Ok(None);
     }
-    let comparison =
-        compare_for_report(&old, &Side { paths: new.keys().cloned().collect(), texts: &new })?;
+    // A bundle that is too damaged to compare is also out of date.
+    let details =
+        compare_for_report(&old, &Side { paths: new.keys().cloned().collect(), texts: &new })
+            .map_or_else(|fault| fault, |comparison| text::text(&comparison, false));
     let modes: String =
         non_executable.iter().map(|path| format!("{path} is not executable\n")).collect();
     Ok(Some(format!(
-        "{}: {differ} of {} files are out of date; run `aic build` to update them\n{modes}{}",
+        "{}: {differ} of {} files are out of date; run `aic build` to update them\n{modes}\
+        {details}",
         dir.display(),
         new.len(),
-        text::text(&comparison, false)
     )))
 }
 
