@@ -157,9 +157,11 @@ impl<'a> Racks<'a> {
         }
     }
 
+    /// Another device can occupy some of the units, if the locked device became shorter.
     fn reserve_units(&mut self, rack: RackId, position: i64, height: i64) {
-        if self.is_free(rack, position, height) {
-            put_switch(&mut self.free[rack], position, height);
+        let Some(units) = self.units(rack, position, height) else { return };
+        for unit in &mut self.free[rack][units] {
+            unit.get_or_insert(Occupant::Switch);
         }
     }
 

@@ -220,7 +220,8 @@ fn step(texts: &StringMap, mut next: StringMap, context: &str) -> Option<StringM
         next.insert("cluster.lock".into(), write(&moved(&after.design.lock, &needed, &plan)));
         after = compile(&next);
     }
-    assert!(!errors(&after).iter().any(|code| code.starts_with("AIC17")), "{context}");
+    let is_lock_error = errors(&after).iter().any(|code| code.starts_with("AIC17"));
+    assert!(!is_lock_error, "{context}: {:#?}", crate::common::reported(&after));
     if after.has_errors() {
         return None;
     }
@@ -304,14 +305,15 @@ fn merge(texts: &StringMap, which: usize, serial: usize) -> Option<StringMap> {
 
 #[test]
 fn edits_preserve_unrelated_assignments() {
-    let done = std::cell::RefCell::new(BTreeSet::new());
-    for name in ["starter", "atlas", "inference", "amd", "rke2", "lustre"] {
+    let done = std::sync::Mutex::new(BTreeSet::new());
+    let names = ["starter", "atlas", "inference", "amd", "rke2", "lustre"];
+    aic::base::parallel::each(&names, 2, |name| {
         let start = locked(&with_spare_power(example(name)));
         let run = |edits: &[Edit]| {
             edits.iter().enumerate().fold(start.clone(), |texts, (serial, edit)| {
                 let next = change(&texts, *edit, serial);
                 let kind = format!("{edit:?}").split('(').next().map(str::to_owned);
-                done.borrow_mut().extend(kind.filter(|_| next.is_some()));
+                done.lock().unwrap().extend(kind.filter(|_| next.is_some()));
                 next.unwrap_or(texts)
             })
         };
@@ -324,8 +326,19 @@ fn edits_preserve_unrelated_assignments() {
         let mut runner =
             TestRunner::new(ProptestConfig { rng_seed, max_shrink_iters: 20, ..proptest_cases(3) });
         runner.run(&edits, trial).unwrap_or_else(|e| panic!("{name}: {e}"));
-    }
-    assert_eq!(done.borrow().len(), 10, "every kind of edit must be exercised: {done:?}");
+    });
+    assert_eq!(done.lock().unwrap().len(), 10, "every kind of edit must be exercised: {done:?}");
+}
+
+#[test]
+fn a_removed_host_keeps_its_unit_after_it_became_shorter() {
+    use Edit::*;
+    let start = locked(&with_spare_power(example("atlas")));
+    // The first new host takes the freed unit, and the second must avoid the reserved one.
+    let edits = [Replace(263), Add(437), Parameter(682), Hole(983), Add(757)];
+    let apply = |texts, (serial, edit)| change(&texts, edit, serial).unwrap();
+    let texts = edits.into_iter().enumerate().fold(start, apply);
+    assert!(texts["cluster.lock"].contains("infra[1].new4 name=infra-1-new4 unit=14 "));
 }
 
 /// Raises the rack power limits so that hosts can be added.
