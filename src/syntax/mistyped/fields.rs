@@ -18,7 +18,9 @@ pub(super) fn yaml_assignment(
     let message = format!("`{item}:` is YAML syntax");
     let mistake =
         Mistake::new(at, at + 1, message, &format!("write `{item} = …` to set a field"), " =");
-    Some(Mistake { parse_as: "=".into(), ..mistake })
+    // With a space before it, the colon can also introduce a kind, as in `topology : "fat_tree"`.
+    let is_safe = !text[..at].ends_with(char::is_whitespace);
+    Some(Mistake { parse_as: "=".into(), is_safe, ..mistake })
 }
 
 fn is_name(text: &str) -> bool {

@@ -209,6 +209,8 @@ mod tests {
             repair("a { kubernetes: \"1.36\" }"),
             ("a { kubernetes= \"1.36\" }".into(), vec!["`kubernetes:` is YAML syntax".into()])
         );
+        let (_, found) = repaired(FileId(0), "a { b: 1, topology : \"fat_tree\" }", 0).unwrap();
+        assert_eq!([found[0].fixes[0].safe, found[1].fixes[0].safe], [true, false]);
         assert!(
             repaired(FileId(0), "param a : [Int]\nassert a > 1 : \"x; 'y' ，\" // ；", 0).is_none()
         );
