@@ -80,6 +80,9 @@ pub struct Comparison {
     /// The install plan of the new bundle. It is empty if the platform manages the hosts.
     #[serde(skip)]
     install: InstallPlan,
+    /// The steps of the old bundle's install plan.
+    #[serde(skip)]
+    installed: Vec<provision::Step>,
     #[serde(skip)]
     after: Plan,
     /// The GitOps controller of the new bundle.
@@ -219,7 +222,8 @@ impl Comparison {
     /// Adds the manual work that only a rollout lists.
     pub(crate) fn with_work(self, sides: [&Side; 2]) -> Self {
         let moved_cables = rollout::moved_cables(&self.changes, sides);
-        Self { moved_cables, unmirrored: rollout::unmirrored(sides), ..self }
+        let installed = sides[0].json::<InstallPlan>(provision::PATH).unwrap_or_default().steps;
+        Self { moved_cables, installed, unmirrored: rollout::unmirrored(sides), ..self }
     }
 }
 
@@ -252,6 +256,7 @@ fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, Stri
         install: new.json(provision::PATH)?,
         controller: analyzer::controller(new),
         installs_driver: installs_driver(new),
+        installed: Vec::new(),
         moved_cables: Vec::new(),
         unmirrored: Vec::new(),
         changes,

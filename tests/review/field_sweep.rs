@@ -190,6 +190,14 @@ fn first_with_effect(mut outcomes: impl Iterator<Item = Outcome>) -> Option<Outc
     Some(if first.has_effect { first } else { outcomes.find(|o| o.has_effect).unwrap_or(first) })
 }
 
+/// The words of the commands that `site.yml` runs on hosts that have joined.
+fn host_commands(bundle: &StringMap) -> BTreeSet<String> {
+    let text = bundle.get("hosts/install-plan.json").map_or("{}", String::as_str);
+    let plan: serde_json::Value = serde_json::from_str(text).unwrap();
+    let steps = plan["steps"].as_array().into_iter().flatten().filter(|s| s["phase"] == "host");
+    steps.flat_map(|step| step["run"].as_str().unwrap().split(' ')).map(str::to_owned).collect()
+}
+
 /// Returns `None` if the design is invalid with this value.
 fn set(slot: &Slot, value: String, (files, old, reported): &Base) -> Option<Outcome> {
     let edited = with_file(files, "cluster.aic", slot.design.join(&value));
@@ -204,9 +212,13 @@ fn set(slot: &Slot, value: String, (files, old, reported): &Base) -> Option<Outc
             .collect::<BTreeSet<_>>()
     };
     let steps = rollout::steps(&comparison);
-    for path in old.keys().chain(new.keys()).filter(|path| {
-        path.contains('/') && ![".md", ".svg", ".csv"].iter().any(|end| path.ends_with(end))
-    }) {
+    // Preflight reads the hardware in the inventory and the install plan, which needs no step.
+    let passive = [".md", ".svg", ".csv", "/inventory.ini", "/install-plan.json"];
+    let is_active =
+        |path: &&String| path.contains('/') && !passive.iter().any(|e| path.ends_with(e));
+    let gains_command = !host_commands(&new).is_subset(&host_commands(old));
+    assert!(!gains_command || !steps.is_empty(), "{}: a host has a new command", slot.field.name);
+    for path in old.keys().chain(new.keys()).filter(is_active) {
         if old.get(path) != new.get(path)
             && old.get(path).map(settings) != new.get(path).map(settings)
         {

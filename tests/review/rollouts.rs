@@ -110,6 +110,22 @@ fn new_hosts_join_before_the_old_ones_leave() {
 }
 
 #[test]
+fn hosts_get_new_ports_and_packages_before_the_objects_that_need_them() {
+    let web = "gateway office { addresses = 10.10.0.9 }\n\
+        workload web : service { pool = apps, image = \"example.com/a:1\", cpu = 1, memory = 1GiB\n\
+        port db { number = 5432, protocol = tcp, expose = office, auth = own } }\n";
+    let design = format!("{DESIGN}{web}");
+    let phrases = ["site.yml --skip-tags addons --limit r-cp-0", "kubernetes/workloads"];
+    assert_order(&steps(&design, &[("5432", "5433")]), &phrases);
+    assert!(!format!("{:?}", steps(&design, &[("a:1", "a:2")])).contains("site.yml"));
+
+    let nfs = "storage files : nfs { server = \"10.10.0.5:/data\", capacity = 9TB }";
+    let plain = DESIGN.split("storage disks").next().unwrap();
+    let added = steps(plain, &[("pool apps", &format!("{nfs}\npool apps"))]);
+    assert_order(&added, &["site.yml --skip-tags addons --limit r-cp-0", "install"]);
+}
+
+#[test]
 fn a_host_leaves_before_another_takes_its_address() {
     let renamed = DESIGN.replace("app[4]", "web[4]").replace("r.app", "r.web");
     let comparison = diff(&bundle(&files(DESIGN)), &bundle(&files(&renamed)));

@@ -1,12 +1,12 @@
 //! Applies host settings and Kubernetes upgrades.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::plan::Host;
 use super::super::{Change, ChangeKind, Impact};
 use super::stages::{Stage, stops_pods};
 use super::{Action, Rollout, Task, names};
-use crate::lower::provision::{Phase, Step};
+use crate::lower::provision::{self, Phase, Role, Step};
 
 /// The value of Ansible's `--limit`.
 pub(super) fn limit(hosts: &[&Host]) -> String {
@@ -19,6 +19,18 @@ fn in_parallel(hosts: &[&Host]) -> String {
 
 fn describe(step: &Step) -> String {
     format!("on {}: {}", step.hosts(), step.run)
+}
+
+/// The packages, services and firewall rules that `steps` give a host, each with its step's name.
+fn settings<'s>(steps: &'s [Step], pool: &str, is_server: bool) -> BTreeSet<[&'s str; 2]> {
+    let applies = |step: &&Step| {
+        let is_checked = step.phase == Phase::Host && step.unless.is_some();
+        (is_checked && step.run.starts_with("aic-host "))
+            && step.pool.as_ref().is_none_or(|own| own == pool)
+            && (is_server || step.roles.contains(&Role::Worker))
+    };
+    let words = |step: &'s Step| step.run.split(' ').map(move |word| [&*step.name, word]);
+    steps.iter().filter(applies).flat_map(words).collect()
 }
 
 impl<'a> Rollout<'a> {
@@ -110,6 +122,25 @@ impl<'a> Rollout<'a> {
         self.staying.iter().copied().filter(gets).collect()
     }
 
+    /// The staying hosts that need another package, service or firewall rule. Only the install plan
+    /// shows these changes.
+    fn unprepared(&self) -> BTreeSet<&'a str> {
+        let (old, new) = (&self.comparison.installed, &self.comparison.install.steps);
+        if old.is_empty() || !self.has_playbooks() || self.is_upgraded_by_playbook() {
+            return BTreeSet::new();
+        }
+        let pools = BTreeMap::from_iter(self.before.hosts.iter().map(|h| (&*h.name, &*h.pool)));
+        let mut known = BTreeMap::new();
+        let lacks_setting = |host: &&&'a Host| {
+            let (pool, is_server) = (&*host.pool, self.after.is_server(host));
+            let old_pool = pools.get(&*host.name).copied().unwrap_or(pool);
+            *known.entry((old_pool, pool, is_server)).or_insert_with(|| {
+                !settings(new, pool, is_server).is_subset(&settings(old, old_pool, is_server))
+            })
+        };
+        self.staying.iter().filter(lacks_setting).map(|host| &*host.name).collect()
+    }
+
     pub(super) fn host_settings(&self) -> Task {
         let (mut all, mut stopped) = (BTreeSet::<&str>::new(), BTreeSet::<&str>::new());
         let mut changes = self.changes(&[Stage::Hosts]);
@@ -131,9 +162,12 @@ impl<'a> Rollout<'a> {
                 endpoint health --cluster` passes after each:";
             task.actions.push(Action::Do(text.into(), task.changes[..etcd.len()].to_vec()));
         }
-        if changes.is_empty() {
+        let unprepared = self.unprepared();
+        if changes.is_empty() && unprepared.is_empty() {
             return task;
         }
+        task.changes.extend((!unprepared.is_subset(&all)).then(|| provision::PATH.to_owned()));
+        all.extend(unprepared);
         let hosts = self.staying.iter().copied().filter(|host| all.contains(&*host.name));
         let (stopped, quiet): (Vec<_>, Vec<_>) = hosts.partition(|h| stopped.contains(&*h.name));
         let files = BTreeSet::from_iter(changes.iter().map(|change| change.file.as_str()));
