@@ -102,6 +102,7 @@ pub fn proptest_cases(cases: u32) -> ProptestConfig {
     let cases = if is_nightly() { cases * 500 } else { cases };
     ProptestConfig {
         cases,
+        max_global_rejects: 1024.max(cases * 10),
         rng_seed: RngSeed::Fixed(1),
         failure_persistence: None,
         ..ProptestConfig::default()
