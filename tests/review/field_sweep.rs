@@ -218,7 +218,9 @@ fn set(slot: &Slot, value: String, (files, old, reported): &Base) -> Option<Outc
         |path: &&String| path.contains('/') && !passive.iter().any(|e| path.ends_with(e));
     let gains_command = !host_commands(&new).is_subset(&host_commands(old));
     assert!(!gains_command || !steps.is_empty(), "{}: a host has a new command", slot.field.name);
-    for path in old.keys().chain(new.keys()).filter(is_active) {
+    // The devices of a fabric that becomes `existing` keep their configuration.
+    let old_paths = old.keys().filter(|path| !path.starts_with("network/"));
+    for path in old_paths.chain(new.keys()).filter(is_active) {
         if old.get(path) != new.get(path)
             && old.get(path).map(settings) != new.get(path).map(settings)
         {
