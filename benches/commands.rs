@@ -98,14 +98,18 @@ fn speed(root: &Path, hosts: usize) {
     let programs = &["aic", "baseline"][..1 + usize::from(std::env::var_os("BASELINE").is_some())];
     programs.iter().for_each(|program| create_projects(&root.join(program), hosts, program));
     let mut times = vec![vec![Vec::new(); commands.len()]; programs.len()];
-    for _ in 0..ROUNDS {
+    for round in 0..ROUNDS {
         for program in programs {
             run(&root.join(program).join("plain"), "rm -rf build copy");
         }
         for (index, (_, dir, line)) in commands.iter().enumerate() {
-            for (program, times) in
-                programs.iter().zip(&mut times).take(if index < IN_BASELINE { 2 } else { 1 })
-            {
+            let mut turns = Vec::from_iter(programs.iter().zip(&mut times));
+            turns.truncate(if index < IN_BASELINE { 2 } else { 1 });
+            // The second program reuses the memory pages that the first one has just freed.
+            if round % 2 == 1 {
+                turns.reverse();
+            }
+            for (program, times) in turns {
                 let line = line.replacen(
                     "aic ",
                     &format!("{program} "),
