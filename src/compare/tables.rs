@@ -102,7 +102,7 @@ impl Table {
         }
         // Counting the separators is much faster than parsing, and suffices for a generated table.
         let cells = count_byte(header, b',') + 1;
-        if text.ends_with('\n') && count_byte(text, b',') == (cells - 1) * count_byte(text, b'\n') {
+        if text.lines().all(|line| count_byte(line, b',') + 1 == cells) {
             return Ok(());
         }
         let mut reader = csv::ReaderBuilder::new().flexible(true).from_reader(text.as_bytes());

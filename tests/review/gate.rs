@@ -128,11 +128,13 @@ fn a_damaged_table_is_an_error() {
         let path = dir.path().join("build").join(file);
         let text = std::fs::read_to_string(&path).unwrap();
         let header = text.lines().next().unwrap();
+        let commas = header.matches(',').count();
         for (damaged, fault) in [
             (String::new(), "the header has no column"),
             ("junk\n".to_owned(), "the header has no column"),
             (text.replace(',', ";"), "the header has no column"),
             (format!("{header}\ncp-0,eth"), "line 2 has 2 cells"),
+            (format!("{header}\na,b\n{header}{}\n", ",".repeat(commas - 1)), "line 2 has 2 cells"),
             (text.replacen('\n', "\n<<<<<<< HEAD\n", 1), "line 2 has 1 cell,"),
         ] {
             std::fs::write(&path, damaged).unwrap();
