@@ -100,6 +100,16 @@ def reinstall(*names):
         lab.hosts[name].log_in()
 
 
+def use_inventory():
+    """Gives Ansible the user's settings, as a rollout describes."""
+    (HOME / "password").write_text(PASSWORD)
+    os.environ.update(
+        ANSIBLE_INVENTORY=f"inventory.ini,{HOME}/hosts.yml",
+        ANSIBLE_REMOTE_USER="user",
+        ANSIBLE_BECOME_PASSWORD_FILE=str(HOME / "password"),
+    )
+
+
 def install():
     storage = f'storage vault : s3 {{ bucket = "backups", endpoint = "http://{mirror.ADDRESS}:9000" }}'
     three(
@@ -118,12 +128,7 @@ def install():
     shell(re.search(r"^mkdir .*", GUIDE.read_text(), re.MULTILINE)[0].replace("CLUSTER", "three"))
     (HOME / ".aic/three.s3").write_text('lab:se/cr+et"key\n')
     play("site.yml").says("Ready nodes: 5.")
-    (HOME / "password").write_text(PASSWORD)
-    os.environ.update(
-        ANSIBLE_INVENTORY=f"inventory.ini,{HOME}/hosts.yml",
-        ANSIBLE_REMOTE_USER="user",
-        ANSIBLE_BECOME_PASSWORD_FILE=str(HOME / "password"),
-    )
+    use_inventory()
     assert len(lab.hosts["ws-1"].run("aic-backup list").split()) == 1
 
 
