@@ -1,10 +1,12 @@
 """The events of docs/operations.md, in one cluster. Each uses only the commands that `aic` or the guide prints."""
 
 import base64
+import errno
 import json
 import os
 import re
 import signal
+import socket
 import subprocess
 import threading
 import time
@@ -12,7 +14,7 @@ from pathlib import Path
 
 import lab
 import operators
-from clusters import api_answers, three
+from clusters import api_answers, one_host, three
 
 from namespaces import wait
 from runner import EXAMPLES, aic, sh
@@ -328,4 +330,35 @@ def operations():
         print(f"{stage.__name__}: {time.monotonic() - began:.0f} s", flush=True)
 
 
-TESTS = {"operations": operations}
+def new_port_and_package():
+    """A rollout prepares the hosts, although only the install plan changes for them."""
+    longhorn = "storage disks : longhorn { hosts = ws, capacity = 1TB }"
+    volume = "volume home { storage = disks, size = 10GB, access = read_write_once }"
+    host = one_host(('mount  { volume = home, path = "/data" }', ""), (volume, ""), (longhorn, ""))
+    play("site.yml")
+    use_inventory()
+    boot = boots()
+
+    def is_open(port):
+        """No program listens, so an open port refuses the connection. The firewall does not answer."""
+        with socket.socket() as client:
+            client.settimeout(3)
+            return client.connect_ex((host.address, port)) == errno.ECONNREFUSED
+
+    route = operators.definition("gateway.networking.k8s.io", "v1", "TCPRoute", True)
+    sh("kubectl", "apply", "-f", "-", stdin=json.dumps(route))
+    lab.add_server("10.10.0.6", 5432)
+    assert not is_open(5432)
+    # The probes use the first port.
+    follow_script(
+        "auth = own }", "auth = own }\nport db { number = 5432, protocol = tcp, expose = office, auth = own }"
+    )
+    assert is_open(5432) and not is_open(5433)
+
+    lab.add_server("10.10.0.7", 2049)
+    assert not host.run("command -v mount.nfs || true")
+    follow_text("pool gpus {", 'storage files : nfs { server = "10.10.0.7:/data", capacity = 1TB }\npool gpus {')
+    assert host.run("command -v mount.nfs") and boots() == boot
+
+
+TESTS = {"operations": operations, "new-port-and-package": new_port_and_package}
