@@ -185,7 +185,10 @@ def stop_gateways():
 def route_pods():
     """Returns the address of a node."""
     routes = sh("ip", "route")
-    for node in api("/api/v1/nodes")["items"]:
+    nodes = api("/api/v1/nodes")["items"]
+    if not nodes:
+        raise ConnectionError("the API server lists no nodes while it starts")
+    for node in nodes:
         address = node["status"]["addresses"][0]["address"]
         if f"{node['spec']['podCIDR']} via {address} " not in routes:
             sh("ip", "route", "replace", node["spec"]["podCIDR"], "via", address)
