@@ -206,6 +206,19 @@ fn commands_are_checked_in_both_forms() {
 }
 
 #[test]
+fn only_the_default_shared_memory_has_64_mib() {
+    let container = "image: \"a:v0.29.0\", command: [vllm, serve, m, --kv-offloading-size, \"4\"]";
+    let mount = ", volumeMounts: [{ name: s, mountPath: /dev/shm }]";
+    let volume = "  volumes: [{ name: s, emptyDir: { medium: Memory } }]\n";
+    for (mount, spec, expected) in [("", "", 1), (mount, volume, 0), ("", "  hostIPC: true\n", 0)] {
+        let pod = POD.replace("image: \"a:1\"", &format!("{container}{mount}")) + spec;
+        let found = check(&[("a.yaml", &pod)], &[]);
+        let count = found.iter().filter(|line| line.contains("offloads")).count();
+        assert_eq!(count, expected, "{pod}{found:#?}");
+    }
+}
+
+#[test]
 fn a_quota_key_without_effect_is_reported() {
     let quota = |keys: &str| {
         let head = "apiVersion: v1\nkind: ResourceQuota\nmetadata: { name: q }";
