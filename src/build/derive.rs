@@ -8,9 +8,7 @@ use super::*;
 pub(super) fn derive(design: &mut Design, defaults: &Pool) {
     derive_networks(design);
     number_rails(design);
-    for gateway in design.gateways.iter().filter(|gateway| gateway.balancer.announces()) {
-        gateway.network.inspect(|id| design.networks[*id].kept.extend(gateway.kept()));
-    }
+    derive_gateway_networks(design);
     for interface in design.workloads.iter().filter(|w| w.sound).flat_map(|w| &w.interface) {
         design.networks[interface.network].kept.push((interface.address, interface.address));
     }
@@ -44,6 +42,24 @@ fn derive_networks(design: &mut Design) {
         let network = &mut design.networks[network];
         if let IpNet::V4(net) = network.cidr {
             network.gateway = network.gateway.or(net.hosts().next().map(IpAddr::V4));
+        }
+    }
+}
+
+/// Reserves the addresses of each announced gateway in its network. If the design names no network,
+/// this is the network of the gateway's first BGP peer or address, or else the node network.
+fn derive_gateway_networks(design: &mut Design) {
+    let main = design.node_network().or_else(|| design.sole_routed_network());
+    for id in design.gateways.ids() {
+        let gateway = &design.gateways[id];
+        let on_link = match &gateway.bgp {
+            Some(bgp) => bgp.peers.first(),
+            None => gateway.addresses.first().map(|(first, _)| first),
+        };
+        let network = gateway.network.or_else(|| design.network_of(*on_link?)).or(main);
+        if let Some(network) = network.filter(|_| gateway.balancer.announces()) {
+            design.networks[network].kept.extend(gateway.kept());
+            design.gateways[id].network = Some(network);
         }
     }
 }

@@ -15,8 +15,9 @@ shape! {
         derived balancer: Balancer = "the existing or cloud load balancer; k3s on k3s without \
             `addresses`; cilium if Cilium is the CNI; otherwise \
             metallb", "Load balancer that delivers traffic to the nodes.";
-        later network: Of<Network> = "the node network", "Network on which the gateway address is \
-            announced.";
+        later network: Of<Network> = "`pods.network` if it is set; otherwise the network of the \
+            first BGP peer or address; otherwise the node network",
+            "Network on which the gateway address is announced.";
         filled addresses: IpRanges, "IP addresses reserved for the gateway, which listens on the \
             first. They are not assigned to hosts.";
         later pool: Of<Pool> = "the first pool without GPUs, otherwise the first pool",
@@ -142,6 +143,12 @@ impl Gateway {
     pub fn kept(&self) -> impl Iterator<Item = (IpAddr, IpAddr)> {
         let peers = self.bgp.iter().flat_map(|bgp| &bgp.peers).map(|peer| (*peer, *peer));
         self.addresses.iter().copied().chain(peers)
+    }
+
+    /// Whether the design states the gateway's network, or has only one network.
+    pub(crate) fn has_stated_network(&self, design: &Design) -> bool {
+        self.at.set("network").or(design.cluster.at.set("pods.network")).is_some()
+            || design.only_network().is_some()
     }
 
     /// The issuer type of the certificate.

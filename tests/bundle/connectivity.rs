@@ -6,6 +6,7 @@ use crate::bundle::install_sim::{bundle::Bundle, simulate_install};
 use crate::common::{
     StringMap, aic, build_bundle, bundle_of, checked, example, reported, with_edits, write_files,
 };
+use crate::language::diagnostics::assert_mentions;
 
 const OFFICE: &str = "addresses = 10.10.0.9, from = 192.168.0.0/16";
 const KUBEADM: &str = "distribution = kubeadm";
@@ -188,6 +189,36 @@ fn host_addresses_skip_gateway_range() {
     )));
     let has = |bundle: &StringMap| bundle["network/addresses.csv"].contains("10.10.0.11");
     assert!(has(bundle_of("starter")) && !has(&bundle));
+}
+
+/// The `training` example has nine networks and names none of them as the node network.
+#[test]
+fn a_gateway_finds_its_network_among_several() {
+    for pods in ["", ", pods { cidr = 10.244.0.0/16 }"] {
+        let with = |fields: &str| {
+            let gateway = format!("gateway way {{ {fields} }}\ncontrol_plane {{");
+            let cluster = format!("\"1.36\"{pods}");
+            let edits = [("control_plane {", &*gateway), ("\"1.36\"", &*cluster)];
+            checked(&with_edits(&example("training"), &edits))
+        };
+        let inside = with("addresses = 10.10.0.10");
+        assert_eq!(reported(&inside), [""; 0]);
+        assert!(!build_bundle(&inside)["network/addresses.csv"].contains(",10.10.0.10,"));
+        let is_restricted =
+            |c| build_bundle(c)["kubernetes/gateways/gateway-way.yaml"].contains("^bond0$");
+        let stated = with("addresses = 10.10.0.10, network = lan");
+        assert!(is_restricted(&stated) && !is_restricted(&inside));
+
+        let outside = with("addresses = 10.99.0.1");
+        assert_mentions(&reported(&outside)[0], &["AIC1906", "outside its network"]);
+        assert!(!outside.has_errors(), "the check is new for this design");
+        assert!(with("addresses = 10.99.0.1, network = lan").has_errors());
+        assert!(with("addresses = 10.99.0.1, bgp { peers = [] }").has_errors());
+
+        let routed = build_bundle(&with("addresses = 10.99.0.1, bgp { peers = 10.10.0.2 }"));
+        let leaf = routed.iter().find(|(path, _)| path.contains("/lan-leaf-0.")).unwrap().1;
+        assert!(leaf.contains("10.10.0.2/24") && leaf.contains("65100"), "{leaf}");
+    }
 }
 
 #[test]

@@ -144,12 +144,11 @@ fn configure_gateway(c: &Context, gateway: &Gateway, value: &mut Value) {
 /// The interfaces that receive pod and Service traffic.
 fn devices(c: &Context) -> Vec<String> {
     let mut all = c.topology.node_interfaces(c.design);
-    for name in c
-        .design
-        .gateways
-        .iter()
-        .flat_map(|gateway| c.topology.gateway_interfaces(c.design, gateway))
-    {
+    // Cilium detects the interfaces if the list is empty. A derived network must not disable that.
+    let is_detected = all.is_empty();
+    let gateways = c.design.gateways.iter();
+    let listed = gateways.filter(|gateway| !is_detected || gateway.has_stated_network(c.design));
+    for name in listed.flat_map(|gateway| c.topology.gateway_interfaces(c.design, gateway)) {
         if !all.contains(&name) {
             all.push(name);
         }

@@ -28,15 +28,25 @@ fn check(cx: &Context, report: &mut Report) {
     for gateway in
         gateways(cx).filter(|gateway| gateway.balancer.announces() && cx.topology.is_complete())
     {
-        let network = gateway.network.map(|id| &cx.design.networks[id]);
-        let mut cases = host_cases(cx, gateway).to_vec();
-        cases.extend(network.into_iter().flat_map(|network| network_cases(cx, gateway, network)));
-        if let Some(bgp) = &gateway.bgp {
-            cases.extend(session_cases(cx, gateway, bgp));
-            cases.extend(leaf_cases(cx, gateway, bgp));
-        }
-        super::report_gateway_case(&RULE, gateway, &cases, report);
+        check_gateway(cx, gateway, report);
     }
+}
+
+fn check_gateway(cx: &Context, gateway: &Gateway, report: &mut Report) {
+    let [no_hosts, off_network] = host_cases(cx, gateway);
+    let (mut general, mut on_network) = (vec![no_hosts], vec![off_network]);
+    let network = gateway.network.map(|id| &cx.design.networks[id]);
+    on_network.extend(network.into_iter().flat_map(|network| network_cases(cx, gateway, network)));
+    if let Some(bgp) = &gateway.bgp {
+        general.extend(session_cases(cx, gateway, bgp));
+        on_network.extend(leaf_cases(cx, gateway, bgp));
+    }
+    let is_new =
+        !gateway.has_stated_network(cx.design) && general.iter().all(|(applies, ..)| !applies);
+    let mut found = Report::default();
+    super::report_gateway_case(&RULE, gateway, &[general, on_network].concat(), &mut found);
+    let found = found.diagnostics.into_iter();
+    report.extend(found.map(|found| if is_new { found.since("0.4.0") } else { found }));
 }
 
 fn host_cases(cx: &Context, gateway: &Gateway) -> [Case; 2] {

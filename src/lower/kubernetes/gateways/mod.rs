@@ -123,7 +123,11 @@ pub fn longest(design: &Design) -> i64 {
     design.longest_route_timeout()
 }
 
-/// The names of the host interfaces on the gateway's network.
+/// The names of the host interfaces that announce the gateway's address. The set is empty, which
+/// selects all interfaces, unless the design states the network.
 pub fn interfaces(c: &Compilation, gateway: &Gateway) -> BTreeSet<String> {
+    if !gateway.has_stated_network(&c.design) {
+        return BTreeSet::new();
+    }
     c.topology.gateway_interfaces(&c.design, gateway)
 }
