@@ -161,6 +161,35 @@ fn no_switch_gets_the_file_of_another_vendor() {
 }
 
 #[test]
+fn an_eos_leaf_bonds_its_uplinks_and_peers_with_gateway_hosts() {
+    let gateway = "gateway way { addresses = 10.50.0.1, bgp { peers = [10.10.0.2, 10.10.0.3] } }\n\
+        control_plane {";
+    let edits = [("leaf = box", "leaf = box, uplink { links = 2 }"), ("control_plane {", gateway)];
+    let bundle = build_bundle(&checked(&with_edits(&sources(&EOS), &edits)));
+    assert_mentions(
+        &bundle["network/switches/lan-leaf-0.eos.cfg"],
+        &[
+            // Another number would recreate the bond on running switches.
+            "\ninterface Port-Channel1140\n   description site\n",
+            "\ninterface Vlan1\n   ip address 10.10.0.2/24\n",
+            "\n   neighbor 10.10.0.10 remote-as 65100\n",
+        ],
+    );
+}
+
+#[test]
+fn a_pod_cannot_take_the_address_of_a_host() {
+    let hosts =
+        ("gpus = 2", "gpus = 2, address = [192.168.1.60, 192.168.1.61, 192.168.1.62][index]");
+    for (address, expected) in [("192.168.1.61", 1), ("192.168.1.63", 0)] {
+        let interface = format!("interface {{ network = lan, address = {address} }}\nport http");
+        let found = reported(&check_example("workstations", &[hosts, ("port http", &interface)]));
+        let is_right = found.len() == expected && found.iter().all(|line| line.contains("AIC0614"));
+        assert!(is_right, "{address}: {found:?}");
+    }
+}
+
+#[test]
 fn lock_keeps_defaults_until_upgraded() {
     let texts =
         with_edits(&example("server"), &[("pool gpus {", "pool gpus { gpu { driver = \"580\" },")]);
