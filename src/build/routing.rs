@@ -2,7 +2,7 @@
 //! /31 per port, and Ethernet gets EVPN. A fabric that cannot be routed stays bridged, and AIC0515
 //! reports its real bandwidth.
 
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 
 use ipnet::IpNet;
 
@@ -79,29 +79,35 @@ fn fits_point_to_point(fabric: &Fabric, network: &Network) -> bool {
 /// Chooses the switch addresses from the shared address space of RFC 6598. Each fabric gets the /13
 /// that its locked switches use, or the first /13 that nothing else in the design uses.
 fn underlay(design: &Design, id: FabricId) -> Option<Routed> {
-    let blocks = || {
-        (64..128)
-            .step_by(8)
-            .filter_map(|octet| IpNet::new(Ipv4Addr::new(100, octet, 0, 0).into(), 13).ok())
-    };
-    let locked =
-        |fabric: &Fabric| design.lock.switches(fabric.at.path()).find_map(|switch| switch.loopback);
-    let mut used: Vec<IpNet> = design.networks.iter().map(|network| network.cidr).collect();
-    used.extend(design.cluster.pods.iter().map(|pods| pods.cidr).chain(design.cluster.services));
-    used.extend(
-        design
-            .fabrics
-            .iter()
-            .filter_map(Fabric::routed)
-            .flat_map(|routed| [routed.loopbacks, routed.links]),
-    );
-    used.extend(design.fabrics.iter().filter_map(locked).map(IpNet::from));
-    let kept =
-        locked(&design.fabrics[id]).and_then(|ip| blocks().find(|block| block.contains(&ip)));
-    let block = kept.or_else(|| {
-        blocks()
-            .find(|block| !used.iter().any(|range| range.contains(block) || block.contains(range)))
-    })?;
+    let starts = (64..128).step_by(8).map(|octet| Ipv4Addr::new(100, octet, 0, 0));
+    let blocks = Vec::from_iter(starts.map(|start| IpNet::new_assert(start.into(), 13)));
+
+    let locked = locked_loopback(design, &design.fabrics[id]);
+    let kept = locked.and_then(|address| blocks.iter().find(|block| block.contains(&address)));
+
+    let used = used_ranges(design);
+    let is_free =
+        |block: &&IpNet| !used.iter().any(|range| range.contains(*block) || block.contains(range));
+    let block = kept.or_else(|| blocks.iter().find(is_free))?;
+
     let mut halves = block.subnets(14).ok()?;
     Some(Routed { loopbacks: halves.next()?, links: halves.next()?, asn: None })
+}
+
+fn locked_loopback(design: &Design, fabric: &Fabric) -> Option<IpAddr> {
+    design.lock.switches(fabric.at.path()).find_map(|switch| switch.loopback)
+}
+
+fn used_ranges(design: &Design) -> Vec<IpNet> {
+    let mut used = Vec::from_iter(design.networks.iter().map(|network| network.cidr));
+    used.extend(design.cluster.pods.iter().map(|pods| pods.cidr));
+    used.extend(design.cluster.services);
+
+    for fabric in design.fabrics.iter() {
+        if let Some(routed) = fabric.routed() {
+            used.extend([routed.loopbacks, routed.links]);
+        }
+        used.extend(locked_loopback(design, fabric).map(IpNet::from));
+    }
+    used
 }

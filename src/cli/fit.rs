@@ -114,29 +114,8 @@ fn unknown(kind: &str, name: &str, known: Vec<&str>) -> String {
 
 fn print(arguments: &Arguments, lang: &Lang, design: &Design) -> Result<i32, String> {
     let (models, gpus) = models_and_gpus(lang);
-    let faults = lang.reported().into_iter().filter(|fault| fault.code == "AIC1022");
-    let faults = String::from_iter(faults.map(|fault| format!("{}\n", fault.message)));
-    let declared = models.iter().any(|model| model.name == arguments.model);
-    let local = if declared { None } else { checkpoint(Path::new(&arguments.model))? };
-    let model =
-        local.or_else(|| LanguageModel::find(&models, &arguments.model)).ok_or_else(|| {
-            if !faults.is_empty() {
-                return format!("a model of the design is invalid: {}", faults.trim_end());
-            }
-            unknown(
-                "model",
-                &arguments.model,
-                models
-                    .iter()
-                    .map(
-                        |model| {
-                            if arguments.model.contains('/') { &*model.hub } else { &model.name }
-                        },
-                    )
-                    .collect(),
-            ) + "\nTo size another model, pass the directory of its checkpoint. It needs only \
-            config.json and, if there is one, model.safetensors.index.json."
-        })?;
+    let model = find_model(&arguments.model, &models, lang)?;
+
     let missing = model.missing_field().map(|field| format!("its `{field}` is unknown"));
     if let Some(reason) = model.doubt().or(missing).filter(|_| !model.has_only_size()) {
         return Err(format!("{} was not checked, because {reason}", model.hub));
@@ -145,19 +124,15 @@ fn print(arguments: &Arguments, lang: &Lang, design: &Design) -> Result<i32, Str
         eprintln!("note: a context above {} tokens needs RoPE scaling", model.context);
     }
     let model = LanguageModel { context: arguments.context.unwrap_or(model.context), ..model };
+
     let tables = match &arguments.gpu {
-        Some(name) => {
-            let gpu = gpus
-                .iter()
-                .find(|gpu| gpu.name.eq_ignore_ascii_case(name))
-                .ok_or_else(|| unknown("GPU", name, gpus.iter().map(|gpu| &*gpu.name).collect()))?;
-            vec![table(&model, gpu, 8, i64::MAX)]
-        }
+        Some(name) => vec![table(&model, find_gpu(name, &gpus)?, 8, i64::MAX)],
         None => pool_tables(&model, design),
     };
     if tables.is_empty() {
         return Err("the design has no pool with whole GPUs; use `--gpu`".into());
     }
+
     if matches!(arguments.common.format, Format::Json) {
         print_json(
             &serde_json::json!({ "model": model.hub, "context": model.context, "gpus": tables }),
@@ -168,7 +143,36 @@ fn print(arguments: &Arguments, lang: &Lang, design: &Design) -> Result<i32, Str
             print_line(&table.text())?;
         }
     }
-    Ok(tables.iter().flat_map(|table| &table.sizes).all(|row| row.fits == "no").into())
+
+    let mut rows = tables.iter().flat_map(|table| &table.sizes);
+    Ok(rows.all(|row| row.fits == "no").into())
+}
+
+/// Finds a model by its declared name, by the path of its checkpoint, or by its name on the Hub.
+fn find_model(name: &str, models: &[LanguageModel], lang: &Lang) -> Result<LanguageModel, String> {
+    let is_declared = models.iter().any(|model| model.name == name);
+    let local = if is_declared { None } else { checkpoint(Path::new(name))? };
+    if let Some(model) = local.or_else(|| LanguageModel::find(models, name)) {
+        return Ok(model);
+    }
+
+    let faults = lang.reported().into_iter().filter(|fault| fault.code == "AIC1022");
+    let faults = String::from_iter(faults.map(|fault| format!("{}\n", fault.message)));
+    if !faults.is_empty() {
+        return Err(format!("a model of the design is invalid: {}", faults.trim_end()));
+    }
+
+    let known = models.iter().map(|own| if name.contains('/') { &*own.hub } else { &own.name });
+    Err(format!(
+        "{}\nTo size another model, pass the directory of its checkpoint. It needs only \
+        config.json and, if there is one, model.safetensors.index.json.",
+        unknown("model", name, known.collect())
+    ))
+}
+
+fn find_gpu<'a>(name: &str, gpus: &'a [Gpu]) -> Result<&'a Gpu, String> {
+    let found = gpus.iter().find(|gpu| gpu.name.eq_ignore_ascii_case(name));
+    found.ok_or_else(|| unknown("GPU", name, gpus.iter().map(|gpu| &*gpu.name).collect()))
 }
 
 fn heading(model: &LanguageModel) -> String {
