@@ -95,9 +95,7 @@ fn built_in_objects(design: &Design) -> KnownObjects {
 
     add("PriorityClass", &["system-cluster-critical", "system-node-critical"]);
     add("Queue", &["default", "default-queue", "root"]);
-    if design.cluster.distribution.packages_driver(crate::design::StorageWord::LocalPath) {
-        add("StorageClass", &["local-path"]);
-    }
+    add("StorageClass", design.cluster.distribution.local_class().as_slice());
     if has_nvidia(design) {
         add("RuntimeClass", &["nvidia", "nvidia-cdi", "nvidia-legacy"]);
     }

@@ -7,15 +7,16 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::fields::{self, Field, Path, Step};
+use super::files::{self, Difference, File};
 use super::host_drivers::Upgrade;
 use super::impact::manifest_releases::Paths;
 use super::impact::{self, Fact, UNKNOWN, When, gitops, overrides, versions};
 use super::objects::{self, Object, Objects, kind_of};
 use super::provenance::{Override, Provenance};
 use super::{
-    Change, ChangeKind, Difference, Impact, Plan, Side, Texts, Touched, charts, is_derived, scope,
-    tables,
+    Change, ChangeKind, Impact, Plan, Side, Texts, Touched, charts, is_derived, scope, tables,
 };
+use crate::design::distributions::K3S_CLASS;
 use crate::lower::provision::{InstallPlan, PATH};
 
 /// The `object` names of changes to the whole cluster. Their `file` is plan.json.
@@ -81,7 +82,7 @@ pub(super) fn changes(
     {
         analyzer.setting(&format!("{RELEASE}{release}"), field, [&old, &new], fact);
     }
-    analyzer.files(super::differences(old, new, texts)?);
+    analyzer.files(files::compare(old, new, texts)?);
     // A new cluster has nothing that could be disturbed.
     let mut unchanged = files_of_renamed_pools(old, new, [before, after]);
     unchanged.extend(files_of_moved_mount(old, new));
@@ -140,9 +141,9 @@ impl<'a> Subject<'a> {
 impl ImpactAnalyzer<'_> {
     /// Analyzes text files immediately. Objects are collected first, because they can move between
     /// files.
-    fn files(&mut self, differences: Vec<(&str, Difference)>) {
+    fn files(&mut self, files: Vec<File>) {
         let (mut old_objects, mut new_objects) = (Objects::default(), Objects::default());
-        for (path, difference) in differences {
+        for File { path, difference } in files {
             match difference {
                 Difference::None => {}
                 Difference::Documents { old, new } => {
@@ -298,8 +299,7 @@ impl ImpactAnalyzer<'_> {
         all.extend(objects::read(path, &text, "").unwrap_or_default());
         match all.0.get(&format!("StorageClass {name}")) {
             Some(class) => class.value["allowVolumeExpansion"] != true,
-            // k3s provides this class.
-            None => name.is_empty() || name == "local-path",
+            None => name.is_empty() || name == K3S_CLASS,
         }
     }
 
@@ -610,46 +610,40 @@ fn is_inert(field: &Field) -> bool {
 
 /// The old host files that only move to another directory, because their pool has a new name.
 fn files_of_renamed_pools(old: &Side, new: &Side, [before, after]: [&Plan; 2]) -> BTreeSet<String> {
+    let has_pool = |plan: &Plan, name: &str| plan.pools.iter().any(|pool| pool.name == name);
+
     let mut files = BTreeSet::new();
-    for pool in
-        before.pools.iter().filter(|pool| after.pools.iter().all(|other| other.name != pool.name))
-    {
-        let hosts: BTreeSet<&String> = before
-            .hosts
-            .iter()
-            .filter(|host| host.pool == pool.name)
-            .map(|host| &host.name)
-            .collect();
-        let successors: BTreeSet<&String> = after
-            .hosts
-            .iter()
-            .filter(|host| hosts.contains(&host.name))
-            .map(|host| &host.pool)
-            .collect();
+    for pool in before.pools.iter().filter(|pool| !has_pool(after, &pool.name)) {
+        let successors = pools_of_former_hosts(&pool.name, [before, after]);
         let prefix = format!("hosts/{}/", pool.name);
+
         for path in old.paths.iter().filter(|path| path.starts_with(&prefix)) {
             let text = old.read(path).unwrap_or_default();
-            let is_same = |name: &&String| {
-                new.read(&path.replacen(&prefix, &format!("hosts/{name}/"), 1)).is_some_and(
-                    |moved| {
-                        moved == text
-                            || differs_in_comments(path, [&text.replace(&pool.name, name), &moved])
-                    },
-                )
+            let path_in = |name: &str| path.replacen(&prefix, &format!("hosts/{name}/"), 1);
+            let is_same_in = |name: &&str| {
+                let Some(moved) = new.read(&path_in(name)) else { return false };
+                moved == text
+                    || differs_in_comments(path, [&text.replace(&pool.name, name), &moved])
             };
+
             // If the hosts leave the cluster, the removal of their Nodes is reported instead.
-            if successors.iter().all(is_same) {
+            if successors.iter().all(is_same_in) {
+                let new_pools = successors.iter().filter(|name| !has_pool(before, name));
+                files.extend(new_pools.map(|name| path_in(name)));
                 files.insert(path.clone());
-                let new_pools = successors
-                    .iter()
-                    .filter(|name| before.pools.iter().all(|pool| pool.name != ***name));
-                files.extend(
-                    new_pools.map(|name| path.replacen(&prefix, &format!("hosts/{name}/"), 1)),
-                );
             }
         }
     }
     files
+}
+
+/// The pools of the new plan that have hosts of an old pool.
+fn pools_of_former_hosts<'a>(pool: &str, [before, after]: [&'a Plan; 2]) -> BTreeSet<&'a str> {
+    let members = before.hosts.iter().filter(|host| host.pool == pool);
+    let names = BTreeSet::from_iter(members.map(|host| &host.name));
+
+    let staying = after.hosts.iter().filter(|host| names.contains(&host.name));
+    staying.map(|host| host.pool.as_str()).collect()
 }
 
 /// Running k3s and RKE2 hosts keep the mount of their etcd disk. Only new hosts get the new one.

@@ -8,6 +8,7 @@ pub(crate) mod charts;
 mod cluster;
 mod drift;
 pub mod fields;
+mod files;
 mod flat_map;
 mod holders;
 mod host_drivers;
@@ -42,7 +43,6 @@ use similar::{ChangeTag, DiffOp, DiffTag, DiffableStr as _};
 pub use cluster::Figure;
 use fields::Field;
 pub use impact::Impact;
-use objects::Document;
 pub use plan::Plan;
 pub use scope::Touched;
 pub use verdict::Loss;
@@ -212,9 +212,6 @@ fn as_lines<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error>
     serializer.collect_seq(text.lines())
 }
 
-/// Bundle metadata, which is excluded from the comparison.
-const METADATA_FILES: [&str; 2] = ["aic.map.json", ".aic-files"];
-
 /// Files that only repeat information from other files.
 const DERIVED: [&str; 11] = [
     "hosts/nics.csv",
@@ -282,9 +279,6 @@ enum Texts {
     Omit,
 }
 
-/// These files have hundreds of megabytes in the largest clusters, so they are read one at a time.
-const LARGE: [&str; 3] = ["network/cables.csv", "network/ports.csv", "plan.json"];
-
 fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, String> {
     let [before, after] = parallel::both(&[old, new], |side| side.json::<Plan>("plan.json"));
     let (before, after) = (before?, after?);
@@ -320,107 +314,6 @@ fn installs_driver(side: &Side) -> bool {
     let text = side.read("kubernetes/gpu/clusterpolicy.yaml").unwrap_or_default();
     let policy = serde_saphyr::from_str::<Value>(&text).unwrap_or_default();
     policy["spec"]["driver"]["enabled"] == true
-}
-
-/// Returns the difference for each file in either bundle.
-fn differences<'a>(
-    old: &'a Side,
-    new: &'a Side,
-    texts: Texts,
-) -> Result<Vec<(&'a str, Difference)>, String> {
-    let paths: Vec<&String> = old
-        .paths
-        .union(&new.paths)
-        .filter(|path| !METADATA_FILES.contains(&path.as_str()))
-        .collect();
-    let find = |path: &str, [old, new]: [Result<Option<String>, String>; 2]| {
-        let mut found = difference(path, old?, new?)?;
-        if texts == Texts::Omit
-            && let Difference::Text(
-                ChangeKind::Derived { text } | ChangeKind::Lines { whole: Some(text), .. },
-            ) = &mut found
-        {
-            *text = String::new();
-        }
-        Ok::<_, String>(found)
-    };
-    let read = |path: &str, (side, age): &(&Side, &str)| -> Result<Option<String>, String> {
-        let text = side.try_read(path)?;
-        if let (Some(table), Some(text)) = (tables::Table::of(path), &text) {
-            table.validate(text).map_err(|fault| format!("{path} in the {age} bundle: {fault}"))?;
-        }
-        Ok(text)
-    };
-    let sides = [(old, "old"), (new, "new")];
-    let small = parallel::each(&paths, 2, |path| {
-        (!LARGE.contains(&path.as_str()))
-            .then(|| find(path, sides.each_ref().map(|side| read(path, side))))
-    });
-    let large = |path: &str| find(path, parallel::both(&sides, |side| read(path, side)));
-    let all = paths.into_iter().zip(small);
-    all.map(|(path, found)| Ok((path.as_str(), found.unwrap_or_else(|| large(path))?))).collect()
-}
-
-/// The difference between two versions of a file.
-enum Difference {
-    None,
-    /// The YAML documents that differ.
-    Documents {
-        old: Vec<Document>,
-        new: Vec<Document>,
-    },
-    Text(ChangeKind),
-}
-
-fn difference(path: &str, old: Option<String>, new: Option<String>) -> Result<Difference, String> {
-    if old == new {
-        return Ok(Difference::None);
-    }
-    // Helm templates and the user's host files need not be valid YAML.
-    let is_copied = matches!(
-        path.split('/').collect::<Vec<_>>()[..],
-        ["install", _, "chart", ..] | ["hosts", _, "files", ..]
-    );
-    if path.ends_with(".yaml") && !is_copied && !is_derived(path) {
-        return documents(path, &old.unwrap_or_default(), &new.unwrap_or_default());
-    }
-    Ok(Difference::Text(match (old, new) {
-        (_, None) => ChangeKind::Removed,
-        (None, Some(text)) => ChangeKind::Added { value: text.into() },
-        (Some(old), Some(text))
-            if is_derived(path) || scripts::have_same_task(path, &old, &text) =>
-        {
-            ChangeKind::Derived { text }
-        }
-        (Some(old), Some(text)) => lines(path, &old, text),
-    }))
-}
-
-fn documents(path: &str, old: &str, new: &str) -> Result<Difference, String> {
-    let (before, after) = (objects::read(path, old, new)?, objects::read(path, new, old)?);
-    Ok(Difference::Documents { old: before, new: after })
-}
-
-fn lines(path: &str, old: &str, text: String) -> ChangeKind {
-    let table = tables::Table::of(path);
-    let rows = table.map_or_else(
-        || json_diff(path, old, &text).unwrap_or_default(),
-        |table| table.compare(old, &text),
-    );
-    if table.is_some() && rows.is_empty() {
-        // The cables were only renumbered.
-        return ChangeKind::Derived { text };
-    }
-    match pieces(old, &text) {
-        Some(pieces) => ChangeKind::Lines { rows, pieces, whole: None },
-        None => ChangeKind::Lines { rows, pieces: Vec::new(), whole: Some(text) },
-    }
-}
-
-/// Compares two JSON files field by field.
-fn json_diff(path: &str, old: &str, new: &str) -> Option<Vec<Field>> {
-    let read = |text| serde_json::from_str(text).ok();
-    path.ends_with(".json").then(|| Some(fields::compare(&read(old)?, &read(new)?)))?
 }
 
 /// The maximum size of the changed region for a line diff. Larger diffs take minutes to compute and

@@ -7,6 +7,9 @@ use super::{Cni, Distribution, Os, RdmaMode, StorageWord};
 use Capability::*;
 use Line::{Do, Run};
 
+/// The StorageClass that k3s brings.
+pub(crate) const K3S_CLASS: &str = "local-path";
+
 /// Something that a distribution does or includes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Capability {
@@ -111,7 +114,7 @@ const KUBEADM: Profile = Profile {
 /// Source of the CIDRs: docs.k3s.io, cli/server.
 const K3S: Profile = Profile {
     capabilities: &[Traefik, ServiceLb, DefaultStorageClass, DefaultPodSecurity, ExternalEtcd],
-    storage_drivers: &[(StorageWord::LocalPath, "local-path")],
+    storage_drivers: &[(StorageWord::LocalPath, K3S_CLASS)],
     api_groups: &["helm.cattle.io"],
     cidrs: Some(["10.42.0.0/16", "10.43.0.0/16"]),
     containerd_socket: Some("/run/k3s/containerd/containerd.sock"),
@@ -262,6 +265,11 @@ impl Distribution {
 
     pub(crate) fn packages_driver(self, storage: StorageWord) -> bool {
         self.profile().storage_drivers.iter().any(|(word, _)| *word == storage)
+    }
+
+    /// The node-local StorageClass that the distribution brings, which is also its default class.
+    pub(crate) fn local_class(self) -> Option<&'static str> {
+        self.packages_driver(StorageWord::LocalPath).then_some(K3S_CLASS)
     }
 
     /// Whether the pod and Service CIDRs can be left unset.

@@ -10,8 +10,8 @@ use super::volumes::{self, Declared};
 use super::world::{Pods, World, items, text};
 use crate::base::names::some_of;
 use crate::compare::plan::Host;
+use crate::design::Distribution;
 use crate::design::drivers::{DRIVERS, Transport};
-use crate::design::{Distribution, StorageWord};
 use crate::schema::enums::Word;
 
 /// The start of the subject of these losses.
@@ -63,10 +63,9 @@ fn is_node_local<'a>(world: &World<'a>, claim: &Declared<'a>) -> bool {
         return drivers.any(|driver| driver.csi == provisioner);
     }
 
-    // k3s brings this class, which is also its default.
     let distribution = Distribution::parse(&world.plan.cluster.distribution);
-    distribution.is_some_and(|distribution| distribution.packages_driver(StorageWord::LocalPath))
-        && name.is_none_or(|name| name == "local-path")
+    let local_class = distribution.and_then(Distribution::local_class);
+    local_class.is_some_and(|class| name.is_none_or(|name| name == class))
 }
 
 fn nodes<'a>(world: &World<'a>) -> Nodes<'a> {

@@ -121,8 +121,8 @@ fn is_reachable(cx: &Context, volume: &Object, host: HostId) -> bool {
 }
 
 fn is_k3s_local_path(cx: &Context, claim: &Object) -> bool {
-    cx.design.cluster.distribution.packages_driver(crate::design::StorageWord::LocalPath)
-        && ["", "local-path"].contains(&claim.root.str("spec.storageClassName"))
+    let local_class = cx.design.cluster.distribution.local_class();
+    local_class.is_some_and(|class| ["", class].contains(&claim.root.str("spec.storageClassName")))
 }
 
 fn check_node_affinity(cx: &Context, group: &ManifestPods) -> Option<Diagnostic> {

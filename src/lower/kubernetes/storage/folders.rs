@@ -5,6 +5,7 @@
 use k8s_openapi::api::storage::v1::StorageClass;
 
 use super::super::Input;
+use crate::design::distributions::K3S_CLASS;
 use crate::design::{Longhorn, Storage};
 use crate::lower::kinds::{StringMap, string_map};
 use crate::lower::object::Document;
@@ -42,7 +43,7 @@ pub fn local_path(input: &Input, storage: &Storage) -> Option<Document> {
     let is_k3s = input.design().cluster.distribution.packages_driver(storage.word());
     let parameters =
         storage.folder().filter(|_| !is_k3s).map(|path| string_map([("nodePath", path)]));
-    (!is_k3s || storage.name != "local-path").then(|| class(input, storage, parameters))
+    (!is_k3s || storage.name != K3S_CLASS).then(|| class(input, storage, parameters))
 }
 
 pub fn openebs(input: &Input, storage: &Storage) -> Document {
