@@ -14,8 +14,10 @@ use super::impact::{self, Fact, UNKNOWN, When, gitops, overrides, versions};
 use super::objects::{self, Object, Objects, kind_of};
 use super::provenance::{Override, Provenance};
 use super::{
-    Change, ChangeKind, Impact, Plan, Side, Texts, Touched, charts, is_derived, scope, tables,
+    Change, ChangeKind, Impact, Plan, Side, Texts, Touched, charts, is_derived, is_for_people,
+    scope, tables,
 };
+use crate::base::names::some_of;
 use crate::design::distributions::K3S_CLASS;
 use crate::lower::provision::{InstallPlan, PATH};
 
@@ -24,6 +26,7 @@ pub(super) const VERSION: &str = "Cluster version";
 pub(super) const DISTRIBUTION: &str = "Cluster distribution";
 pub(super) const OS: &str = "Cluster os";
 pub(super) const GITOPS: &str = "Cluster gitops";
+pub(super) const OLD_BUNDLE: &str = "Old bundle";
 
 /// The starts of the `object` names of other changes in plan.json.
 pub(super) const HOSTS_OF: &str = "Hosts of ";
@@ -142,8 +145,10 @@ impl ImpactAnalyzer<'_> {
     /// Analyzes text files immediately. Objects are collected first, because they can move between
     /// files.
     fn files(&mut self, files: Vec<File>) {
+        self.missing_files(&files);
+
         let (mut old_objects, mut new_objects) = (Objects::default(), Objects::default());
-        for File { path, difference } in files {
+        for File { path, difference, .. } in files {
             match difference {
                 Difference::None => {}
                 Difference::Documents { old, new } => {
@@ -154,6 +159,16 @@ impl ImpactAnalyzer<'_> {
             }
         }
         self.objects(&old_objects, &new_objects);
+    }
+
+    /// A missing file can hide any loss, because it is unknown what the file provided.
+    fn missing_files(&mut self, files: &[File]) {
+        let missing = files.iter().filter(|file| file.is_missing && !is_for_people(file.path));
+        let paths = Vec::from_iter(missing.map(|file| file.path.to_owned()));
+
+        if !paths.is_empty() {
+            self.setting(OLD_BUNDLE, "missing", ["", &some_of(&paths)], impact::INCOMPLETE);
+        }
     }
 
     fn objects(&mut self, old_objects: &Objects, new_objects: &Objects) {

@@ -15,6 +15,8 @@ const LARGE: [&str; 3] = ["network/cables.csv", "network/ports.csv", "plan.json"
 pub(super) struct File<'a> {
     pub path: &'a str,
     pub difference: Difference,
+    /// Whether the old bundle lists the file, but does not contain it.
+    pub is_missing: bool,
 }
 
 /// The difference between two versions of a file.
@@ -39,11 +41,14 @@ pub(super) fn compare<'a>(
 
     let sides = [(old, "old"), (new, "new")];
     let compare_file = |path: &'a str, [before, after]: [Result<Option<String>, String>; 2]| {
-        let mut difference = difference(path, before?, after?)?;
+        let before = before?;
+        let is_missing = before.is_none() && old.paths.contains(path);
+
+        let mut difference = difference(path, before, after?)?;
         if texts == Texts::Omit {
             difference.omit_text();
         }
-        Ok::<_, String>(File { path, difference })
+        Ok::<_, String>(File { path, difference, is_missing })
     };
 
     let small = parallel::each(&paths, 2, |&path| {

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use serde::Deserialize;
 
 use super::Side;
 use crate::lower::provision::PATH;
@@ -15,6 +15,25 @@ pub(super) struct Upgrade {
     pub pool: String,
     pub from: String,
     pub to: String,
+}
+
+#[derive(Deserialize)]
+struct Plan {
+    /// By pool, and then by system.
+    #[serde(default)]
+    hardware: BTreeMap<String, BTreeMap<String, Hardware>>,
+}
+
+#[derive(Deserialize)]
+struct Hardware {
+    gpu_driver: Option<Driver>,
+}
+
+#[derive(Deserialize)]
+struct Driver {
+    module: String,
+    version: String,
+    from_host: bool,
 }
 
 pub(super) fn upgrades(old: &Side, new: &Side) -> Result<Vec<Upgrade>, String> {
@@ -31,13 +50,6 @@ pub(super) fn upgrades(old: &Side, new: &Side) -> Result<Vec<Upgrade>, String> {
 
 /// The driver version that the hosts must provide, by pool.
 fn versions(side: &Side) -> Result<BTreeMap<String, String>, String> {
-    #[derive(serde::Deserialize)]
-    struct Plan {
-        /// By pool, and then by system.
-        #[serde(default)]
-        hardware: BTreeMap<String, BTreeMap<String, Value>>,
-    }
-
     // The install plan of a large cluster is slow to parse.
     let mut versions = BTreeMap::new();
     if !side.try_read(PATH)?.is_some_and(|text| text.contains(MODULE)) {
@@ -45,12 +57,9 @@ fn versions(side: &Side) -> Result<BTreeMap<String, String>, String> {
     }
 
     for (pool, systems) in side.json::<Plan>(PATH)?.hardware {
-        for driver in systems.values().map(|system| &system["gpu_driver"]) {
-            if let Some(version) = driver["version"].as_str()
-                && driver["module"] == MODULE
-                && driver["from_host"] == true
-            {
-                versions.insert(pool.clone(), version.to_owned());
+        for driver in systems.into_values().filter_map(|system| system.gpu_driver) {
+            if driver.module == MODULE && driver.from_host {
+                versions.insert(pool.clone(), driver.version);
             }
         }
     }

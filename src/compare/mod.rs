@@ -213,19 +213,19 @@ fn as_lines<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error>
 }
 
 /// Files that only repeat information from other files.
-const DERIVED: [&str; 11] = [
+const DERIVED: [&str; 9] = [
     "hosts/nics.csv",
     "images.csv",
     "plan.json",
     "/hosts.csv",
-    ".md",
-    ".svg",
     "network/ports.csv",
     "network/bom.csv",
     "network/links.csv",
     "network/flows.csv",
     ".aic-cluster",
 ];
+
+const DOCUMENTS: [&str; 2] = [".md", ".svg"];
 
 /// Playbooks, scripts and tests that only an administrator runs. Their inputs are compared instead.
 const TOOLS: [&str; 7] = [
@@ -239,7 +239,12 @@ const TOOLS: [&str; 7] = [
 ];
 
 fn is_derived(path: &str) -> bool {
-    DERIVED.iter().any(|end| path.ends_with(end))
+    DERIVED.iter().any(|end| path.ends_with(end)) || is_for_people(path)
+}
+
+/// Whether only people read or run a file, so that a comparison learns nothing from it.
+fn is_for_people(path: &str) -> bool {
+    DOCUMENTS.iter().any(|end| path.ends_with(end))
         || TOOLS.iter().any(|start| path.starts_with(start))
 }
 

@@ -1,5 +1,6 @@
 //! `aic diff`, `aic rollout` and pull request review.
 
+mod damaged_bundles;
 pub mod field_sweep;
 mod gate;
 pub mod git;

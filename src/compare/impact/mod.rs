@@ -261,3 +261,12 @@ pub(super) const UNKNOWN: &Fact = &Fact::new(
     "aic has no rule for this change; review it manually",
     "docs/review.md",
 );
+
+pub(super) const INCOMPLETE: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::Unknown,
+    "files of the old bundle are missing, so losses can be hidden; restore the files, or compare \
+    with a Git revision",
+    "docs/review.md",
+);

@@ -77,6 +77,7 @@ impl Stage {
             // A downgrade or a skipped version has a higher impact.
             analyzer::VERSION if change.impact == Impact::Drain => Self::Upgrade,
             analyzer::VERSION | analyzer::DISTRIBUTION | analyzer::OS => Self::Manual,
+            analyzer::OLD_BUNDLE => Self::Review,
             // The other settings say which GitOps controller owns an object.
             _ => Self::HandOver,
         })
