@@ -55,9 +55,13 @@ pub(super) fn changes(
         uses_flux: controllers == ["flux"; 2],
         changes: Vec::new(),
     };
+
+    let [old_install, new_install] = [old, new].map(|side| side.json::<InstallPlan>(PATH));
+    let (old_os, new_os) = (old_install?.os, new_install?.os);
+
     let [from, to] = [&before.cluster, &after.cluster];
     if !from.name.is_empty() && !to.name.is_empty() {
-        let fact = versions::kubernetes(&from.kubernetes, &to.kubernetes);
+        let fact = versions::kubernetes(&from.kubernetes, &to.kubernetes, !new_os.is_empty());
         analyzer.setting(VERSION, "kubernetes", [&from.kubernetes, &to.kubernetes], fact);
         analyzer.setting(
             DISTRIBUTION,
@@ -66,8 +70,6 @@ pub(super) fn changes(
             versions::DISTRIBUTION,
         );
     }
-    let [old_install, new_install] = [old, new].map(|side| side.json::<InstallPlan>(PATH));
-    let (old_os, new_os) = (old_install?.os, new_install?.os);
     if !old_os.is_empty() && !new_os.is_empty() {
         analyzer.setting(OS, "os", [&old_os, &new_os], versions::OS);
     }

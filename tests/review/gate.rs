@@ -96,6 +96,12 @@ fn releases_are_judged_alike_for_every_installer() {
 }
 
 #[test]
+fn kubernetes_cannot_return_to_an_older_patch_release() {
+    assert_stops("none", &[("\"1.36\"", "\"1.36.1\"", "an older patch release")]);
+    assert_passes("none", &[("\"1.36\"", "\"1.36.10\""), ("\"1.36\"", "\"1.37.0\"")]);
+}
+
+#[test]
 fn patches_and_the_hosts_that_hold_data_are_judged() {
     let patch =
         |merge: &str| format!("patch p {{ target = \"Deployment/web\", merge {{ {merge} }} }}");

@@ -1,7 +1,7 @@
 //! The impact of changing the Kubernetes version or distribution.
 
 use super::{Fact, Impact};
-use crate::versions::minor;
+use crate::versions::{kubernetes_patch, minor};
 
 const SKEW: &str = "https://kubernetes.io/releases/version-skew-policy/";
 
@@ -18,6 +18,13 @@ pub const DOWNGRADE: &Fact = &Fact::new(
     Impact::Rebuild,
     "Kubernetes cannot be downgraded to an earlier minor version",
     SKEW,
+);
+pub const OLDER_PATCH: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::Unknown,
+    "the playbooks refuse to install an older patch release of Kubernetes",
+    "docs/operations.md",
 );
 pub const SKIPPED_MINOR: &Fact =
     &Fact::new(&[], "", Impact::Rebuild, "an upgrade must not skip a minor version", SKEW);
@@ -37,11 +44,19 @@ pub const OS: &Fact = &Fact::new(
 );
 
 /// Classifies a change between two different Kubernetes versions.
-pub fn kubernetes(old: &str, new: &str) -> &'static Fact {
+pub fn kubernetes(old: &str, new: &str, has_playbooks: bool) -> &'static Fact {
+    let is_older_patch = patch(old).zip(patch(new)).is_some_and(|(old, new)| new < old);
+
     match minor(old).zip(minor(new)) {
         None => super::UNKNOWN,
         Some((old, new)) if new < old => DOWNGRADE,
         Some((old, new)) if new - old > 1 => SKIPPED_MINOR,
+        Some((old, new)) if new == old && is_older_patch && has_playbooks => OLDER_PATCH,
         Some(_) => UPGRADE,
     }
+}
+
+/// The number of the patch release that the bundle installs.
+fn patch(version: &str) -> Option<u32> {
+    kubernetes_patch(version).split('.').nth(2)?.parse().ok()
 }
