@@ -22,7 +22,7 @@ pub use locks::{lock, renamed_locks};
 pub(crate) use parameters::{flatten, parse_parameters};
 pub use sites::entries;
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) use sites::entries_in;
+pub(crate) use sites::{entries_in, unmatched_sites};
 pub(crate) use sites::{sites_in, target_in};
 
 pub use crate::disk::Disk;

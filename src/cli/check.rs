@@ -60,12 +60,26 @@ pub struct Arguments {
     common: CompileArgs,
 }
 
+/// The sites of the current project. Warns about a misspelled site, which nothing would check.
+pub(super) fn all_sites() -> Result<Vec<Target>, String> {
+    let targets = project::targets(None)?;
+
+    let root = targets.first().map(|target| &target.disk.root);
+    if let Some(root) = root.filter(|root| root.join("aic.toml").is_file()) {
+        for entry in project::unmatched_sites(root)? {
+            eprintln!("warning: aic.toml: the `sites` entry `{entry}` matches no file");
+        }
+    }
+    Ok(targets)
+}
+
 /// Runs the command.
 pub fn run(arguments: &Arguments) -> Result<i32, String> {
     if arguments.paths.iter().any(|path| manifests::is_input(path)) {
         return manifests::run(arguments);
     }
     let mut targets = match arguments.paths[..] {
+        [] if arguments.design.is_none() => all_sites()?,
         [] => project::targets(arguments.design.as_deref())?,
         _ => Vec::new(),
     };

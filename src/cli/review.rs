@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::annotations::{in_repository, sarif};
-use super::check::{fails, parts, report, verdict};
+use super::check::{all_sites, fails, parts, report, verdict};
 use super::diff::{Changes, is_allowed, is_known, refused_removal};
 use super::sides::{Allowance, Sides, split_allowed_impacts};
 use super::{CompileArgs, Format, build, options, print_line, test};
@@ -16,7 +16,7 @@ use crate::base::compact::Order as _;
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Severity};
 use crate::compare::{Comparison, Impact};
-use crate::project::{self, Target};
+use crate::project::Target;
 use crate::{Compilation, disk};
 
 #[derive(Args)]
@@ -125,7 +125,7 @@ fn checked_sites(common: &CompileArgs) -> Result<Vec<(Target, Compilation)>, Str
     let check = |target: Target| {
         options::check(&target.disk, &target, common).map(|done| (target, done.compilation))
     };
-    project::targets(None)?.into_iter().map(check).collect()
+    all_sites()?.into_iter().map(check).collect()
 }
 
 /// The project's directory in the repository, and the parameter files of this review.

@@ -52,6 +52,18 @@ pub(super) fn sites(root: &Path, patterns: &[String]) -> Result<Vec<String>, Str
     if out.is_empty() { Err("no file matches `sites` in aic.toml".into()) } else { Ok(out) }
 }
 
+/// The entries of `sites` that match no file.
+#[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI warns about them"))]
+pub(crate) fn unmatched_sites(root: &Path) -> Result<Vec<String>, String> {
+    let mut unmatched = Vec::new();
+    for pattern in ProjectFile::read(root)?.project.sites {
+        if matching(root, &pattern)?.is_empty() {
+            unmatched.push(pattern);
+        }
+    }
+    Ok(unmatched)
+}
+
 fn matching(root: &Path, pattern: &str) -> Result<Vec<String>, String> {
     let (dir, name) = pattern.rsplit_once('/').unwrap_or((".", pattern));
     let entries = std::fs::read_dir(root.join(dir))

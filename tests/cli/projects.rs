@@ -43,3 +43,14 @@ fn a_newer_version_is_not_said_to_raise_a_rule_that_is_set_to_warn() {
     assert!(mentions_version("warn = ['warnings']"));
     assert!(!mentions_version("warn = ['AIC0617']"));
 }
+
+#[test]
+fn a_misspelled_site_gives_a_warning() {
+    let design = &example("workstations")["cluster.aic"];
+    let settings = "[project]\nsites = ['staging.aic', 'prodution.aic']\n";
+    let dir =
+        directory(&[("aic.toml", settings), ("staging.aic", design), ("production.aic", design)]);
+
+    let (code, _, errors) = aic(dir.path(), &["check"]);
+    assert!(code == 0 && errors.contains("`prodution.aic` matches no file"), "{errors}");
+}
