@@ -7,8 +7,8 @@ use crate::common::{aic, directory, edited};
 const DESIGN: &str = r#"use std
 cluster lab { kubernetes = "1.36", gitops = none }
 host cp : cpu_1u
-host app[3] : cpu_1u
 host gpu : server_2u { gpu = mi210, gpus = 2 }
+host app[3] : cpu_1u
 fabric lan : ethernet { attach = all, existing = true }
 network lan { cidr = 10.10.0.0/24, reserved = 10.10.0.1..=10.10.0.19 }
 control_plane { hosts = cp, endpoint = 10.10.0.10 }
