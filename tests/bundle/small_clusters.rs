@@ -93,6 +93,15 @@ fn a_pool_may_have_unequal_hosts() {
 }
 
 #[test]
+fn a_mixed_pool_with_two_drivers_is_not_told_to_set_mixed() {
+    let hosts = ("gpu = rtx_4090", "gpu = [rtx_3090, mi210, rtx_4090][index]");
+    let c = check_example("workstations", &[hosts, ("pool gpus {", "pool gpus { mixed = true,")]);
+
+    let found = c.diagnostics.iter().find(|found| found.code == "AIC0708").unwrap();
+    assert!(format!("{:?}", found.help).contains("`mixed` needs the same"), "{found:?}");
+}
+
+#[test]
 fn any_system_may_have_fewer_gpus() {
     for system in ["dgx_h100", "hgx_h100_8u", "dgx_a100", "l40s_2u"] {
         let c = check_example(

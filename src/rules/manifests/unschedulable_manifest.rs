@@ -193,7 +193,7 @@ impl<'a> Unschedulable<'a> {
         diagnostic
             .at(self.spec.span, format!("does not tolerate `{taint}`"))
             .why(format!("nodes in pool `{pool}` have enough capacity, but they are tainted"))
-            .help(format!("{fix}, or set `pool = {pool}` in the design"))
+            .help(format!("{fix}, or include the file in a workload with `pool = {pool}`"))
     }
 
     fn pool_of(&self, host: HostId) -> &Pool {

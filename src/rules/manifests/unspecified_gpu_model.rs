@@ -76,5 +76,8 @@ fn ambiguous_model(object: &Object, spec: &Node, models: &str) -> Diagnostic {
         object.kind, object.name
     ))
     .at(selector, "no GPU model selected")
-    .help("add `nodeSelector: { nvidia.com/gpu.product: … }`, or set `pool = …` in the design")
+    .help(
+        "add `nodeSelector: { nvidia.com/gpu.product: … }`, or include the file in a workload \
+        with `pool = …`",
+    )
 }

@@ -76,6 +76,13 @@ fn diagnostic(pool: &Pool, first: &Host, other: &Host) -> Diagnostic {
             "declare one `pool` per system for these hosts, which otherwise share an implicit pool",
         );
     }
+    if pool.mixed {
+        return diagnostic.help(
+            "create one pool per system; `mixed` needs the same architecture, driver and rails, \
+            and whole GPUs",
+        );
+    }
+
     let condition = "if the hosts use the same driver, whole GPUs and the same rails";
     diagnostic
         .help("create one pool per system")

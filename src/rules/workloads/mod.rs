@@ -35,6 +35,7 @@ use super::manifest_query::{ManifestPods, has_stages};
 use super::programs::is_gpu;
 use super::{Context, Rule};
 use crate::base::Diagnostic;
+use crate::base::names::count_of;
 use crate::design::{Pool, Workload, WorkloadWord};
 use crate::nodes::PodShape;
 use crate::nodes::placement::Proof;
@@ -85,10 +86,11 @@ impl Unplaced<'_> {
         self.workload.queue.is_none() && self.proven
     }
     fn describe(&self, cx: &Context, rule: &Rule) -> Diagnostic {
-        let hosts = format!("{} hosts shared by all workloads in the pool", self.pool.hosts.len());
+        let hosts =
+            count_of(self.pool.hosts.len(), "host") + " shared by all workloads in the pool";
         let diagnostic = rule
             .diagnostic(self.message())
-            .at(self.workload.at.head, format!("{} pods", self.shape.count))
+            .at(self.workload.at.head, count_of(self.shape.count, "pod"))
             .at(self.pool.at.head, hosts);
         let diagnostic = self.addon_note(cx).into_iter().fold(diagnostic, Diagnostic::note);
         match &cx.nodes.proof {
@@ -109,7 +111,7 @@ impl Unplaced<'_> {
             format!(
                 "add-ons run {} on these hosts too; to make room, request less CPU and \
                 memory, or declare a pool without GPUs for the add-ons",
-                crate::base::names::count_of(pods, "pod")
+                count_of(pods, "pod")
             )
         })
     }
