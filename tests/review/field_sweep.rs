@@ -213,7 +213,8 @@ fn set(slot: &Slot, value: String, (files, old, reported): &Base) -> Option<Outc
     };
     let steps = rollout::steps(&comparison);
     // Preflight reads the hardware in the inventory and the install plan, which needs no step.
-    let passive = [".md", ".svg", ".csv", "/inventory.ini", "/install-plan.json"];
+    // No generated pod reads NCCL's topology, which is the only XML file.
+    let passive = [".md", ".svg", ".csv", ".xml", "/inventory.ini", "/install-plan.json"];
     let is_active =
         |path: &&String| path.contains('/') && !passive.iter().any(|e| path.ends_with(e));
     let gains_command = !host_commands(&new).is_subset(&host_commands(old));
