@@ -11,6 +11,11 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
+    # Together, the parts can exceed the time limit of one job.
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [suite, schemas, page, grammar, crate, faults]
     timeout-minutes: 360
     container:
       image: rust:bookworm
@@ -27,4 +32,4 @@ jobs:
         run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - name: Allow Git to read the checkout
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/nightly
+      - run: .ci/nightly ${{ matrix.part }}
