@@ -97,9 +97,9 @@ fn needs_no_action(change: &Change) -> bool {
         || is_removed && change.file.ends_with("/kustomization.yaml")
         // The hosts of the two plans decide which Nodes leave.
         || is_removed && change.is(kinds::NODE)
-// No switch and no generated pod reads these files.
-|| change.file.starts_with("network/nccl-topo-")
-|| is_removed && change.file.starts_with("kubernetes/nodes/")
+        // No switch and no generated pod reads these files.
+        || change.file.starts_with("network/nccl-topo-")
+        || is_removed && change.file.starts_with("kubernetes/nodes/")
         || change.object.is_none() && is_derived(&change.file)
         || change.file.ends_with(".csv") && change.impact == Impact::None && !is_cabling(change)
 }

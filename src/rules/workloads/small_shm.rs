@@ -34,9 +34,11 @@ fn beside_mps(workload: &Workload, pool: &Pool) -> Option<Diagnostic> {
         workload.subject(),
         pool.name
     );
-    Some(RULE.diagnostic_since("0.5.0", workload.at.set("shm")?, message)
-.why("the device plugin mounts the /dev/shm of the MPS daemon, and CUDA needs that mount")
-.help(workload.at.by_syntax("remove `shm`", "remove the volume")))
+    let diagnostic = RULE
+        .diagnostic_since("0.5.0", workload.at.set("shm")?, message)
+        .why("the device plugin mounts the /dev/shm of the MPS daemon, and CUDA needs that mount")
+        .help(workload.at.by_syntax("remove `shm`", "remove the volume"));
+    Some(diagnostic)
 }
 
 fn check_workload(workload: &Workload) -> Option<Diagnostic> {
