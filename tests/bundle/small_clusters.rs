@@ -78,7 +78,10 @@ fn each_shape_of_new_builds() {
 fn a_pool_may_have_unequal_hosts() {
     let hosts =
         ("gpu = rtx_4090, gpus = 2", "gpu = [rtx_3090, l4, rtx_4090][index], gpus = index + 1");
-    assert!(reported(&check_example("workstations", &[hosts]))[0].starts_with("AIC0708"));
+    let unequal = check_example("workstations", &[hosts]);
+    let found = unequal.diagnostics.iter().find(|found| found.code == "AIC0708").unwrap();
+    assert!(found.fixes[0].title.contains("mixed = true"), "{found:?}");
+
     let c = check_example(
         "workstations",
         &[hosts, ("pool gpus {", "pool gpus { mixed = true,"), ("gpus = 1", "gpus = 3")],

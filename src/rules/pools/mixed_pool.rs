@@ -1,3 +1,5 @@
+use std::collections::BTreeSet;
+
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Architecture, Host, HostId, Pool, PoolRole, System};
 use crate::nodes::resources::rail_ports;
@@ -25,14 +27,19 @@ fn mixed(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
         let ports = rail_ports(cx.design, pool, host).into_iter();
         Vec::from_iter(ports.map(|rail| (rail.fabric, rail.plane, rail.interface(cx.design))))
     };
-    let mut systems = std::collections::BTreeSet::new();
-    let other = pool.hosts.iter().copied().find(|id| {
-        let host = cx.host(*id);
-        systems.insert(host.system.id)
-            && !are_alike(host, first)
-            && !(may_mix(pool, [host, first]) && rails(*id) == rails(pool.hosts[0]))
-    })?;
-    Some(diagnostic(pool, first, cx.host(other)))
+
+    let mut systems = BTreeSet::new();
+    let mut others = pool.hosts.clone();
+    others.retain(|id| systems.insert(cx.host(*id).system.id) && !are_alike(cx.host(*id), first));
+
+    let cannot_mix = |id: &&HostId| {
+        !may_mix(pool, [cx.host(**id), first]) || rails(**id) != rails(pool.hosts[0])
+    };
+    let incompatible = others.iter().find(cannot_mix);
+
+    let other = if pool.mixed { incompatible } else { others.first() }?;
+    let found = diagnostic(pool, first, cx.host(*other));
+    Some(with_help(found, pool, incompatible.is_none()))
 }
 
 fn are_alike(a: &Host, b: &Host) -> bool {
@@ -49,7 +56,7 @@ fn may_mix(pool: &Pool, hosts: [&Host; 2]) -> bool {
     });
     let is_unpartitioned =
         pool.gpu.as_ref().is_none_or(|gpu| gpu.mig.is_none() && gpu.partition.is_none());
-    pool.mixed && a == b && is_unpartitioned
+    a == b && is_unpartitioned
 }
 
 /// Returns the hardware properties that must match for hosts to share pool settings.
@@ -64,29 +71,28 @@ fn gpus(system: &System) -> String {
 }
 
 fn diagnostic(pool: &Pool, first: &Host, other: &Host) -> Diagnostic {
-    let diagnostic = RULE
-        .diagnostic(message(pool, first, other))
+    RULE.diagnostic(message(pool, first, other))
         .at(pool.at.field("hosts"), "selects both hosts")
         .at(other.at.head, gpus(&other.system))
         .at(first.at.head, gpus(&first.system))
-        .why("the same label, MIG layout and quota would apply to two GPU types");
+        .why("the same label, MIG layout and quota would apply to two GPU types")
+}
 
+fn with_help(diagnostic: Diagnostic, pool: &Pool, can_mix: bool) -> Diagnostic {
     if pool.role != PoolRole::Declared {
         return diagnostic.help(
             "declare one `pool` per system for these hosts, which otherwise share an implicit pool",
         );
     }
-    if pool.mixed {
+    if !can_mix {
         return diagnostic.help(
             "create one pool per system; `mixed` needs the same architecture, driver and rails, \
             and whole GPUs",
         );
     }
 
-    let condition = "if the hosts use the same driver, whole GPUs and the same rails";
-    diagnostic
-        .help("create one pool per system")
-        .suggest(pool.at.edit("mixed", true).noting(condition))
+    let edit = pool.at.edit("mixed", true).noting("if a pod may get any of these GPUs");
+    diagnostic.help("create one pool per system").suggest(edit)
 }
 
 fn message(pool: &Pool, first: &Host, other: &Host) -> String {
