@@ -39,6 +39,15 @@ pub fn kubernetes_patch(version: &str) -> String {
     }
 }
 
+/// Whether a version has the form of a release, such as `1.36`, `1.36.4` or `1.37.0-rc.1`.
+pub(crate) fn is_release(version: &str) -> bool {
+    let numbers = version.split(['-', '+']).next().unwrap_or_default();
+    let is_number = |text: &str| text.parse::<u32>().is_ok_and(|n| n.to_string() == text);
+
+    let parts = Vec::from_iter(numbers.trim_start_matches('v').split('.'));
+    matches!(parts.len(), 2 | 3) && parts.into_iter().all(is_number)
+}
+
 /// The minor number of `1.36` or `v1.36.4`.
 pub fn minor(version: &str) -> Option<u32> {
     version.trim_start_matches('v').split('.').nth(1)?.parse().ok()

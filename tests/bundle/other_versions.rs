@@ -39,3 +39,18 @@ fn a_newer_kubernetes_gets_a_complete_release_number() {
         );
     }
 }
+
+#[test]
+fn a_kubernetes_version_names_one_release() {
+    let is_reported = |version: &str| {
+        let c = checked(&[("cluster.aic".to_owned(), LAB.replace("1.36", version))].into());
+        c.diagnostics.iter().any(|d| d.code == "AIC1403")
+    };
+
+    for version in ["1.36.x", "1.36.4x", "1.36.4.1", "1.36.04", "1.99.x"] {
+        assert!(is_reported(version), "{version}");
+    }
+    for version in ["1.36", "v1.36.4", "1.36.0-rc.1"] {
+        assert!(!is_reported(version), "{version}");
+    }
+}

@@ -1,7 +1,7 @@
 //! The impact of changing the Kubernetes version or distribution.
 
 use super::{Fact, Impact};
-use crate::versions::{kubernetes_patch, minor};
+use crate::versions::{is_release, kubernetes_patch, minor};
 
 const SKEW: &str = "https://kubernetes.io/releases/version-skew-policy/";
 
@@ -26,6 +26,13 @@ pub const OLDER_PATCH: &Fact = &Fact::new(
     "the playbooks refuse to install an older patch release of Kubernetes",
     "docs/operations.md",
 );
+const NO_RELEASE: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::Unknown,
+    "one of the versions is not a release of Kubernetes, so their order is not known",
+    "docs/rules.md",
+);
 pub const SKIPPED_MINOR: &Fact =
     &Fact::new(&[], "", Impact::Rebuild, "an upgrade must not skip a minor version", SKEW);
 pub const DISTRIBUTION: &Fact = &Fact::new(
@@ -45,10 +52,13 @@ pub const OS: &Fact = &Fact::new(
 
 /// Classifies a change between two different Kubernetes versions.
 pub fn kubernetes(old: &str, new: &str, has_playbooks: bool) -> &'static Fact {
+    if !is_release(old) || !is_release(new) {
+        return NO_RELEASE;
+    }
     let is_older_patch = patch(old).zip(patch(new)).is_some_and(|(old, new)| new < old);
 
     match minor(old).zip(minor(new)) {
-        None => super::UNKNOWN,
+        None => NO_RELEASE,
         Some((old, new)) if new < old => DOWNGRADE,
         Some((old, new)) if new - old > 1 => SKIPPED_MINOR,
         Some((old, new)) if new == old && is_older_patch && has_playbooks => OLDER_PATCH,

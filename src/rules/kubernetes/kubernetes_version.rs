@@ -2,7 +2,7 @@ use crate::base::names::nearest;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Cluster, Existing};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::versions::{KUBERNETES, kubernetes};
+use crate::versions::{KUBERNETES, is_release, kubernetes};
 
 pub static RULE: Rule = Rule {
     code: "AIC1403",
@@ -28,7 +28,24 @@ fn check(cx: &Context, report: &mut Report) {
             unknown_version(cluster)
         });
     }
+    report.extend(invalid_patch(cluster));
     report.extend(foreign_revision(cluster));
+}
+
+/// The bundle passes the version to the installer as it is written, so it must name one release.
+fn invalid_patch(cluster: &Cluster) -> Option<Diagnostic> {
+    let version = &cluster.kubernetes;
+    if !cluster.sound || cluster.has(Existing::Kubernetes) || is_release(version) {
+        return None;
+    }
+
+    let known = kubernetes(version)?;
+    let message = format!("`{version}` is not a release of Kubernetes");
+    let diagnostic = RULE
+        .diagnostic_since("0.5.0", cluster.at.field("kubernetes"), message)
+        .help(format!("write `\"{}\"`, or a release such as `\"{}\"`", known.minor, known.patch))
+        .fix(cluster.at.set("kubernetes="), format!("\"{}\"", known.minor));
+    Some(diagnostic)
 }
 
 fn newer_version(cluster: &Cluster) -> Diagnostic {
