@@ -223,6 +223,12 @@ pub trait Sources {
     fn checked(&self) -> Option<&CheckedFiles> {
         None
     }
+
+    /// Returns the files of a saved bundle that are no longer as `aic build` left them.
+    #[doc(hidden)]
+    fn altered(&self) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 /// Manifests that are validated together, but are not part of the design.

@@ -5,6 +5,8 @@ pub(crate) mod claims;
 mod map;
 mod part;
 #[cfg(not(target_arch = "wasm32"))]
+pub(crate) mod saved;
+#[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod spool;
 mod stage;
 pub(crate) mod state;

@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::stage::Staged;
 use crate::base::compact::IntoMap as _;
 
-const FILE: &str = ".aic-state";
+pub(super) const FILE: &str = ".aic-state";
 
 /// The JSON content of `.aic-state`. It is empty for a bundle from before 0.3.0.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
@@ -34,6 +34,12 @@ impl State {
             locked: text.contains("\"locked\": true"),
             ..Self::default()
         })
+    }
+
+    /// Whether the file that this state was read from exists, but is damaged.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(super) fn is_unreadable(&self, dir: &Path) -> bool {
+        self.format == 0 && dir.join(FILE).exists()
     }
 
     pub fn write(mut self, dir: &Path) -> io::Result<()> {

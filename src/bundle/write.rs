@@ -147,7 +147,7 @@ fn back_up_edited<'a>(
 
 /// Returns whether an index entry is inside the bundle. Anyone can edit the index, so paths outside
 /// the bundle must be ignored.
-fn is_inside(path: &str) -> bool {
+pub(super) fn is_inside(path: &str) -> bool {
     !path.is_empty()
         && Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
 }

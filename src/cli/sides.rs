@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use clap::Args;
-use serde_json::Value;
 
 use super::CompileArgs;
 use super::accept::{self, Accepted};
 use super::options::{compile, compile_revision};
 use crate::base::{Sources, parallel};
+use crate::bundle::saved::SavedBundle;
 use crate::bundle::spool::Spool;
 use crate::compare::{Impact, Side};
 use crate::design::Design;
@@ -79,22 +79,15 @@ impl LoadedSide {
 
 /// Loads the bundle in `folder`, if there is one.
 pub fn load_bundle(folder: &Path) -> Option<LoadedSide> {
-    let index = crate::disk::read(&folder.join(".aic-files")).ok()?;
+    let bundle = SavedBundle::open(folder)?;
     Some(LoadedSide {
         name: folder.display().to_string(),
         compiled: None,
-        written_by: version_of(folder),
+        written_by: bundle.written_by.clone(),
         acceptances: None,
-        paths: index.lines().map(str::to_owned).collect(),
-        texts: Box::new(Disk { root: folder.to_owned() }),
+        paths: bundle.paths.clone(),
+        texts: Box::new(bundle),
     })
-}
-
-/// Returns the `aic` version that wrote a bundle. Version 0.1.0 did not record it.
-fn version_of(folder: &Path) -> Option<String> {
-    let map = crate::disk::read(&folder.join("aic.map.json")).ok()?;
-    let map: Value = serde_json::from_str(&map).ok()?;
-    Some(map["aic"].as_str().unwrap_or("0.1.0").to_owned())
 }
 
 /// Rebuilds the last committed design if another `aic` version wrote the old bundle. The result

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::fields::{self, Field, Path, Step};
-use super::files::{self, Difference, File};
+use super::files::{self, Difference, File, METADATA_FILES};
 use super::host_drivers::Upgrade;
 use super::impact::manifest_releases::Paths;
 use super::impact::{self, Fact, UNKNOWN, When, gitops, overrides, versions};
@@ -88,11 +88,14 @@ pub(super) fn changes(
         analyzer.setting(&format!("{RELEASE}{release}"), field, [&old, &new], fact);
     }
     analyzer.files(files::compare(old, new, texts)?);
-    // A new cluster has nothing that could be disturbed.
+
+    // A new cluster has nothing that could be disturbed. A bundle with an emptied index is not new.
+    let is_damaged = analyzer.changes.iter().any(|change| change.name() == OLD_BUNDLE);
+    let is_new = old.paths.is_empty() && !is_damaged;
     let mut unchanged = files_of_renamed_pools(old, new, [before, after]);
     unchanged.extend(files_of_moved_mount(old, new));
     for change in &mut analyzer.changes {
-        if old.paths.is_empty() || unchanged.contains(&change.file) {
+        if is_new || unchanged.contains(&change.file) {
             (change.impact, change.why, change.source, change.touches) =
                 (Impact::None, None, None, Default::default());
             change.is_unchecked = false;
@@ -147,7 +150,7 @@ impl ImpactAnalyzer<'_> {
     /// Analyzes text files immediately. Objects are collected first, because they can move between
     /// files.
     fn files(&mut self, files: Vec<File>) {
-        self.missing_files(&files);
+        self.damaged_files(&files);
 
         let (mut old_objects, mut new_objects) = (Objects::default(), Objects::default());
         for File { path, difference, .. } in files {
@@ -163,13 +166,16 @@ impl ImpactAnalyzer<'_> {
         self.objects(&old_objects, &new_objects);
     }
 
-    /// A missing file can hide any loss, because it is unknown what the file provided.
-    fn missing_files(&mut self, files: &[File]) {
-        let missing = files.iter().filter(|file| file.is_missing && !is_for_people(file.path));
-        let paths = Vec::from_iter(missing.map(|file| file.path.to_owned()));
+    /// A missing or altered file can hide any loss, because it is unknown what the file provided.
+    fn damaged_files(&mut self, files: &[File]) {
+        let missing = files.iter().filter(|file| file.is_missing);
+        let missing = Vec::from_iter(missing.map(|file| file.path.to_owned()));
 
-        if !paths.is_empty() {
-            self.setting(OLD_BUNDLE, "missing", ["", &some_of(&paths)], impact::INCOMPLETE);
+        for (field, mut paths) in [("missing", missing), ("altered", self.old.texts.altered())] {
+            paths.retain(|path| !is_for_people(path) && !METADATA_FILES.contains(&path.as_str()));
+            if !paths.is_empty() {
+                self.setting(OLD_BUNDLE, field, ["", &some_of(&paths)], impact::INCOMPLETE);
+            }
         }
     }
 

@@ -29,6 +29,10 @@ impl Sources for Extended<'_> {
     fn fault(&self, path: &str) -> Option<String> {
         self.bundle.texts.fault(path)
     }
+
+    fn altered(&self) -> Vec<String> {
+        self.bundle.texts.altered()
+    }
 }
 
 impl Extended<'_> {

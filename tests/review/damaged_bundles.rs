@@ -54,6 +54,55 @@ fn a_missing_file_fails_until_it_is_allowed() {
 }
 
 #[test]
+fn an_altered_bundle_fails() {
+    type Damage = fn(&str) -> String;
+    let cases: [(&str, Damage); 6] = [
+        (CLASSES, |_| String::new()),
+        (INSTALL_PLAN, |_| "{}".into()),
+        ("network/addresses.csv", |text| text.lines().next().unwrap().to_owned() + "\n"),
+        (".aic-files", |text| text.replace(&format!("{CLASSES}\n"), "")),
+        (".aic-files", |_| String::new()),
+        (".aic-state", |_| String::new()),
+    ];
+
+    for (file, damage) in cases {
+        let dir = project("memory = 1GiB", "memory = 2GiB");
+        let path = dir.path().join("old").join(file);
+        std::fs::write(&path, damage(&std::fs::read_to_string(&path).unwrap())).unwrap();
+
+        let (code, report) = diff(dir.path(), &[]);
+        assert!(code == 1 && report.contains("unknown:Old bundle"), "{file}: {report}");
+    }
+}
+
+#[test]
+fn an_edited_bundle_can_be_allowed() {
+    let dir = project("app[3]", "app[4]");
+    let path = dir.path().join("old").join(CLASSES);
+    std::fs::write(&path, std::fs::read_to_string(&path).unwrap() + "# Reviewed.\n").unwrap();
+
+    assert_eq!(diff(dir.path(), &[]).0, 1);
+    let (code, report) = diff(dir.path(), &["--allow", "unknown:Old bundle"]);
+    assert_eq!(code, 0, "{report}");
+}
+
+#[test]
+fn line_endings_and_entered_mac_addresses_are_no_damage() {
+    let dir = project("app[3]", "app[4]");
+    let edit = |file: &str, from: &str, to: &str| {
+        let path = dir.path().join("old").join(file);
+        let text = std::fs::read_to_string(&path).unwrap();
+        assert!(text.contains(from), "{text}");
+        std::fs::write(path, text.replace(from, to)).unwrap();
+    };
+    edit(CLASSES, "\n", "\r\n");
+    edit("hosts/nics.csv", ",,", ",02:00:00:00:00:01,");
+
+    let (code, report) = diff(dir.path(), &[]);
+    assert_eq!(code, 0, "{report}");
+}
+
+#[test]
 fn documents_and_playbooks_may_be_missing() {
     let dir = project("app[3]", "app[4]");
     std::fs::remove_file(dir.path().join("old/README.md")).unwrap();

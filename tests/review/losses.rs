@@ -318,6 +318,8 @@ fn a_release_in_a_manifest_is_judged_and_hides_its_values() {
             assert_eq!(aic(dir.path(), &["build", "-o", bundle]).0, 0);
             std::fs::write(dir.path().join(bundle).join(NOTEBOOK), text).unwrap();
         }
+        // Without checksums, the edited file counts as generated.
+        std::fs::remove_file(dir.path().join("old/.aic-state")).unwrap();
 
         let (found, out, errors) = aic(dir.path(), &["diff", "old", "new", "--markdown"]);
         assert!(found == code && !out.contains("Zq9"), "{out}{errors}");

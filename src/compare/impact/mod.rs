@@ -266,7 +266,7 @@ pub(super) const INCOMPLETE: &Fact = &Fact::new(
     &[],
     "",
     Impact::Unknown,
-    "files of the old bundle are missing, so losses can be hidden; restore the files, or compare \
-    with a Git revision",
+    "files of the old bundle are missing or altered, so losses can be hidden; restore the files, \
+    or compare with a Git revision",
     "docs/review.md",
 );
