@@ -13,3 +13,7 @@ mod repository;
 mod review;
 mod rules;
 mod topology;
+
+/// The allocator of the `aic` binary, which is faster than that of the system.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
