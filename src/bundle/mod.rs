@@ -2,6 +2,7 @@
 
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod claims;
+mod conflicts;
 mod map;
 mod part;
 #[cfg(not(target_arch = "wasm32"))]

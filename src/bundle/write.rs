@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use super::stage::{Staged, stage};
 use super::state::{State, back_up};
-use super::{File, Files, Part};
+use super::{Files, Part, conflicts};
 use crate::Compilation;
 use crate::base::parallel;
 use crate::disk::{exchange, temporary};
@@ -61,58 +61,133 @@ pub(crate) fn write_and_warn(
     before_replace: impl FnOnce(&[&str]),
     warn: impl Fn(String),
 ) -> Result<Written, String> {
-    if dir.is_file() {
-        return Err(format!(
-            "{} is a file, but the output path must be a directory",
-            dir.display()
-        ));
-    }
-    std::fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
-    let _lock = lock(dir)?;
-    let index = std::fs::read_to_string(dir.join(INDEX)).unwrap_or_default();
-    let owned: BTreeSet<&str> = index.lines().filter(|path| is_inside(path)).collect();
-    let all_folders: BTreeSet<&str> = files.keys().flat_map(|path| folders(path)).collect();
-    all_folders.iter().try_for_each(|folder| check_folder_conflict(&dir.join(folder)))?;
-    check_file_conflicts(dir, files, &owned, c)?;
-    let is_stale = |path: &&str| part.has(path) && !files.contains_key(*path) && *path != INDEX;
-    let stale: Vec<&str> = owned.iter().copied().filter(is_stale).collect();
+    let _lock = open_directory(dir)?;
+    let mut index = Index::read(dir);
+    conflicts::check(dir, files, &index.paths, c)?;
 
     // Write the index first, so that the next build can identify our files after a crash.
-    let mut indexed: BTreeSet<&str> =
-        files.keys().map(String::as_str).chain(owned.clone()).collect();
-    let index = write_index(dir, &indexed, &index)?;
-    remove_temporaries(dir, indexed.iter().copied());
+    let owned = index.paths.clone();
+    index.paths.extend(files.keys().cloned());
+    index.write(dir)?;
+    remove_temporaries(dir, index.paths.iter());
+
+    let is_stale = |path: &&str| part.has(path) && !files.contains_key(*path) && *path != INDEX;
+    let stale = Vec::from_iter(owned.iter().map(String::as_str).filter(is_stale));
     let mut state = State::read(dir);
-    let replace = || {
-        for folder in all_folders.iter().map(|folder| dir.join(folder)) {
-            std::fs::create_dir_all(&folder).map_err(|e| path_error(&folder, &e))?;
+    let previous = Previous { owned: &owned, stale: &stale, state: &state };
+
+    let staged = replace_files(dir, files, &previous, c, before_replace, warn)
+        .inspect_err(|_| remove_temporaries(dir, files.keys()))?;
+    let removed = remove_stale(dir, &stale, &mut index);
+
+    // The new files are in place, so record them even if a stale file could not be removed.
+    index.write(dir)?;
+    state.record(dir, &staged, c);
+    state.write(dir).map_err(|e| path_error(dir, &e))?;
+
+    let changed = staged.values().filter(|file| file.is_changed).count();
+    Ok(Written { changed, unchanged: files.len() - changed, removed: removed? })
+}
+
+/// The content of [`INDEX`].
+struct Index {
+    paths: BTreeSet<String>,
+    on_disk: String,
+}
+
+impl Index {
+    fn read(dir: &Path) -> Self {
+        let on_disk = std::fs::read_to_string(dir.join(INDEX)).unwrap_or_default();
+        let paths = on_disk.lines().filter(|path| is_inside(path)).map(str::to_owned).collect();
+        Self { paths, on_disk }
+    }
+
+    /// Writes the file, unless it is up to date.
+    fn write(&mut self, dir: &Path) -> Result<(), String> {
+        let text = Vec::from_iter(self.paths.iter().map(String::as_str)).join("\n") + "\n";
+        if text == self.on_disk {
+            return Ok(());
         }
-        let staged = stage_all(dir, files, c)?;
-        let changed = staged.iter().filter(|(_, file)| file.is_changed).map(|(path, _)| *path);
-        let changed: Vec<&str> = changed.collect();
-        let replaced = [&changed[..], &stale].concat();
-        before_replace(&replaced);
-        let previous = replaced.into_iter().filter(|path| owned.contains(path));
-        back_up_edited(dir, &state, previous, &staged)?.into_iter().for_each(warn);
-        for target in changed.iter().map(|path| dir.join(path)) {
-            std::fs::rename(temporary(&target), &target).map_err(|e| path_error(&target, &e))?;
-        }
-        Ok::<_, String>((changed.len(), staged))
-    };
-    let (changed, staged) =
-        replace().inspect_err(|_| remove_temporaries(dir, files.keys().map(String::as_str)))?;
-    let (mut removed, mut failure) = (0, None);
-    for path in &stale {
+
+        // The index is the only record of which files are ours, so it must survive a power failure.
+        // The next build can regenerate all other files.
+        let write = |file: &mut std::fs::File| {
+            file.write_all(text.as_bytes())?;
+            file.sync_all()
+        };
+        exchange(&dir.join(INDEX), write).map_err(|e| path_error(dir, &e))?;
+        self.on_disk = text;
+        Ok(())
+    }
+}
+
+/// What earlier builds left in the directory.
+struct Previous<'a> {
+    /// The files that they wrote.
+    owned: &'a BTreeSet<String>,
+    /// Those of the files that this build no longer generates.
+    stale: &'a [&'a str],
+    state: &'a State,
+}
+
+/// Creates the directory if necessary, and locks it until the result is dropped.
+fn open_directory(dir: &Path) -> Result<std::fs::File, String> {
+    if dir.is_file() {
+        let dir = dir.display();
+        return Err(format!("{dir} is a file, but the output path must be a directory"));
+    }
+
+    std::fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
+    lock(dir)
+}
+
+/// Generates all files, backs up edits, and only then renames the changed files into place.
+fn replace_files<'a>(
+    dir: &Path,
+    files: &'a Files,
+    previous: &Previous,
+    c: &Compilation,
+    before_replace: impl FnOnce(&[&str]),
+    warn: impl Fn(String),
+) -> Result<BTreeMap<&'a str, Staged>, String> {
+    for folder in all_folders(files) {
+        let folder = dir.join(folder);
+        std::fs::create_dir_all(&folder).map_err(|e| path_error(&folder, &e))?;
+    }
+
+    let staged = stage_all(dir, files, c)?;
+    let changed = Vec::from_iter(staged.keys().copied().filter(|path| staged[path].is_changed));
+    let replaced = [&changed[..], previous.stale].concat();
+    before_replace(&replaced);
+
+    let ours = replaced.into_iter().filter(|path| previous.owned.contains(*path));
+    if let Some(warning) = back_up_edited(dir, previous.state, ours, &staged)? {
+        warn(warning);
+    }
+
+    for path in changed {
+        let target = dir.join(path);
+        std::fs::rename(temporary(&target), &target).map_err(|e| path_error(&target, &e))?;
+    }
+    Ok(staged)
+}
+
+/// Removes as many of the files as possible, and returns how many existed. A file that cannot be
+/// removed stays in the index, so that the next build tries again.
+fn remove_stale(dir: &Path, stale: &[&str], index: &mut Index) -> Result<usize, String> {
+    let mut removed = 0;
+    let mut failure = None;
+
+    for path in stale {
         match remove(dir, path) {
-            Ok(existed) => (removed, _) = (removed + usize::from(existed), indexed.remove(path)),
-            // The file stays in the index, so that the next build removes it.
+            Ok(existed) => {
+                removed += usize::from(existed);
+                index.paths.remove(*path);
+            }
             Err(e) => failure = Some(format!("cannot remove {}", path_error(&dir.join(path), &e))),
         }
     }
-    write_index(dir, &indexed, &index)?;
-    state.record(dir, &staged, c);
-    state.write(dir).map_err(|e| path_error(dir, &e))?;
-    failure.map_or(Ok(Written { changed, unchanged: files.len() - changed, removed }), Err)
+    failure.map_or(Ok(removed), Err)
 }
 
 /// Backs up the files among `paths` that were edited. Returns a warning if there are any.
@@ -153,11 +228,12 @@ pub(super) fn is_inside(path: &str) -> bool {
 }
 
 /// Removes temporary files left by a killed or failed build.
-fn remove_temporaries<'a>(dir: &Path, paths: impl Iterator<Item = &'a str>) {
-    for path in
-        paths.map(|path| temporary(&dir.join(path))).filter(|path| path.symlink_metadata().is_ok())
-    {
-        let _ = std::fs::remove_file(path);
+fn remove_temporaries<'a>(dir: &Path, paths: impl Iterator<Item = &'a String>) {
+    for path in paths {
+        let path = temporary(&dir.join(path));
+        if path.symlink_metadata().is_ok() {
+            let _ = std::fs::remove_file(path);
+        }
     }
 }
 
@@ -191,83 +267,9 @@ pub fn folders(path: &str) -> impl Iterator<Item = &str> + Clone {
     path.match_indices('/').map(|(end, _)| &path[..end])
 }
 
-/// Fails if a bundle directory already exists as a file or symlink. Following a symlink could
-/// overwrite files outside the bundle.
-fn check_folder_conflict(folder: &Path) -> Result<(), String> {
-    let Ok(metadata) = folder.symlink_metadata() else { return Ok(()) };
-    if metadata.is_symlink() {
-        let target = std::fs::read_link(folder).unwrap_or_default();
-        return Err(format!(
-            "{} is a symlink to {}, but the bundle needs a real directory; remove the symlink, or \
-            choose another directory with `-o`",
-            folder.display(),
-            target.display()
-        ));
-    }
-    if !metadata.is_dir() {
-        return Err(format!(
-            "{} is a file, but the bundle needs a directory at this path; move the file, or choose \
-            another directory with `-o`",
-            folder.display()
-        ));
-    }
-    Ok(())
-}
-
-/// Fails if the bundle would overwrite a file that aic did not write.
-fn check_file_conflicts(
-    dir: &Path,
-    files: &Files,
-    owned: &BTreeSet<&str>,
-    c: &Compilation,
-) -> Result<(), String> {
-    for (path, file) in files {
-        let target = dir.join(path);
-        let Ok(metadata) = target.symlink_metadata() else { continue };
-        if metadata.is_symlink() {
-            return Err(format!(
-                "{} is a symlink, but the bundle needs a regular file; remove the symlink, or \
-                choose another directory with `-o`",
-                target.display()
-            ));
-        }
-        if !owned.contains(path.as_str())
-            && !has_content(&target, file, c).map_err(|e| path_error(&target, &e))?
-        {
-            return Err(foreign_file_error(dir, &target));
-        }
-    }
-    Ok(())
-}
-
-fn foreign_file_error(dir: &Path, target: &Path) -> String {
-    if dir.join("aic.map.json").exists() && !dir.join(INDEX).exists() {
-        let dir = dir.display();
-        return format!(
-            "the bundle in {dir} is missing {INDEX}, which lists the files that aic may overwrite; \
-            copy that file too (use `cp -r` on the directory), or choose another directory with \
-            `-o`"
-        );
-    }
-    format!(
-        "{} exists and was not written by aic; move the file, or choose another directory with \
-        `-o`",
-        target.display()
-    )
-}
-
-/// Writes the index unless its text equals `old`, and returns the text.
-fn write_index(dir: &Path, paths: &BTreeSet<&str>, old: &str) -> Result<String, String> {
-    let text = paths.iter().copied().collect::<Vec<_>>().join("\n") + "\n";
-    if text != old {
-        // The index is the only record of which files are ours, so it must survive a power failure.
-        // The next build can regenerate all other files.
-        let write = |file: &mut std::fs::File| {
-            file.write_all(text.as_bytes()).and_then(|()| file.sync_all())
-        };
-        exchange(&dir.join(INDEX), write).map_err(|e| path_error(dir, &e))?;
-    }
-    Ok(text)
+/// Returns the directories of a bundle, outermost first.
+pub(super) fn all_folders(files: &Files) -> BTreeSet<&str> {
+    files.keys().flat_map(|path| folders(path)).collect()
 }
 
 /// Removes a file and any parent directories that become empty. Returns whether the file existed.
@@ -297,14 +299,8 @@ fn stage_all<'a>(
     staged.into_iter().collect()
 }
 
-fn path_error(path: &Path, error: &io::Error) -> String {
+pub(super) fn path_error(path: &Path, error: &io::Error) -> String {
     format!("{}: {error}", path.display())
-}
-
-fn has_content(target: &Path, file: &File, c: &Compilation) -> io::Result<bool> {
-    let mut generated = Vec::new();
-    file.write_to(c, &mut generated)?;
-    Ok(std::fs::read(target)? == generated)
 }
 
 /// Returns false if `target` is a script that is not executable.
@@ -339,6 +335,8 @@ pub(super) fn set_mode(file: &std::fs::File, target: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::bundle::File;
+    use crate::bundle::conflicts::has_content;
 
     fn files(texts: &[(&str, &str)]) -> Files {
         texts
