@@ -10,11 +10,16 @@ use super::write::{INDEX, is_inside};
 use crate::base::{Sources, parallel};
 use crate::project::Disk;
 
-/// Users enter MAC addresses in this file, and the next build imports them.
+/// Users enter MAC addresses in this file, and the next build imports them. No verdict depends on
+/// it.
 const FORM: &str = "hosts/nics.csv";
+
+/// The version of `aic` and the origin of each object. A comparison lists no change of this file.
+const MAP: &str = "aic.map.json";
 
 pub struct SavedBundle {
     disk: Disk,
+    state: State,
     /// The paths in the index.
     pub paths: BTreeSet<String>,
     /// The version of `aic` that wrote the bundle.
@@ -27,9 +32,15 @@ impl SavedBundle {
         let index = crate::disk::read(&dir.join(INDEX)).ok()?;
         Some(Self {
             disk: Disk { root: dir.to_owned() },
+            state: State::read(dir),
             paths: index.lines().map(str::to_owned).collect(),
             written_by: version_of(dir),
         })
+    }
+
+    /// Whether an edit of some file would go unnoticed.
+    pub fn lacks_checksums(&self) -> bool {
+        self.paths.iter().any(|path| is_inside(path) && !self.state.files.contains_key(path))
     }
 }
 
@@ -44,13 +55,16 @@ impl Sources for SavedBundle {
 
     /// Returns the files that the build recorded, and that were edited or left the index since.
     fn altered(&self) -> Vec<String> {
-        let dir = &self.disk.root;
-        let state = State::read(dir);
+        let (dir, state) = (&self.disk.root, &self.state);
         if state.is_unreadable(dir) {
             return vec![state::FILE.to_owned()];
         }
+        if !self.paths.iter().any(|path| is_inside(path)) {
+            return vec![INDEX.to_owned()];
+        }
 
-        let recorded = Vec::from_iter(state.files.keys().filter(|path| is_inside(path)));
+        let is_compared = |path: &&String| is_inside(path) && *path != MAP;
+        let recorded = Vec::from_iter(state.files.keys().filter(is_compared));
         let altered = parallel::each(&recorded, 2, |&path| {
             let is_edited = || path != FORM && state.is_edited(dir, path, None);
             (!self.paths.contains(path) || is_edited()).then(|| path.clone())
@@ -61,7 +75,7 @@ impl Sources for SavedBundle {
 
 /// Version 0.1.0 did not record its version.
 fn version_of(dir: &Path) -> Option<String> {
-    let map = crate::disk::read(&dir.join("aic.map.json")).ok()?;
+    let map = crate::disk::read(&dir.join(MAP)).ok()?;
     let map: Value = serde_json::from_str(&map).ok()?;
     Some(map["aic"].as_str().unwrap_or("0.1.0").to_owned())
 }

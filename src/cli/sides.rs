@@ -43,6 +43,8 @@ pub struct LoadedSide {
     pub compiled: Option<(Target, Compilation)>,
     /// The `aic` version that wrote the bundle, if the bundle was loaded from disk.
     pub written_by: Option<String>,
+    /// Whether the bundle was loaded from disk, and cannot be checked for edits.
+    lacks_checksums: bool,
     /// The text of `aic.accept` in this revision. A bundle has none.
     acceptances: Option<String>,
     paths: BTreeSet<String>,
@@ -84,6 +86,7 @@ pub fn load_bundle(folder: &Path) -> Option<LoadedSide> {
         name: folder.display().to_string(),
         compiled: None,
         written_by: bundle.written_by.clone(),
+        lacks_checksums: bundle.lacks_checksums(),
         acceptances: None,
         paths: bundle.paths.clone(),
         texts: Box::new(bundle),
@@ -118,6 +121,7 @@ fn empty_side(name: &str) -> LoadedSide {
         name: name.to_owned(),
         compiled: None,
         written_by: None,
+        lacks_checksums: false,
         acceptances: None,
         paths: BTreeSet::new(),
         texts: Box::new(BTreeMap::new()),
@@ -139,6 +143,7 @@ pub fn build_side(
         name: name.to_owned(),
         compiled: Some((target, compilation)),
         written_by: None,
+        lacks_checksums: false,
         acceptances: None,
         paths: files.into_keys().collect(),
         texts: Box::new(texts),
@@ -390,6 +395,14 @@ fn pair(
         || new()?.map(Pending::build_early).transpose(),
     );
     let old = old?;
+    if old.lacks_checksums {
+        eprintln!(
+            "warning: {} was not checked for edits, because its .aic-state is missing or \
+            incomplete; an edited file can hide a loss",
+            old.name
+        );
+    }
+
     let Some(new) = new? else { return Ok(None) };
     let new = new.build(Some(&old))?.without_plan();
     Ok(Some((old, new)))

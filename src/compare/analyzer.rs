@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::fields::{self, Field, Path, Step};
-use super::files::{self, Difference, File, METADATA_FILES};
+use super::files::{self, Difference, File};
 use super::host_drivers::Upgrade;
 use super::impact::manifest_releases::Paths;
 use super::impact::{self, Fact, UNKNOWN, When, gitops, overrides, versions};
@@ -172,7 +172,7 @@ impl ImpactAnalyzer<'_> {
         let missing = Vec::from_iter(missing.map(|file| file.path.to_owned()));
 
         for (field, mut paths) in [("missing", missing), ("altered", self.old.texts.altered())] {
-            paths.retain(|path| !is_for_people(path) && !METADATA_FILES.contains(&path.as_str()));
+            paths.retain(|path| !is_for_people(path));
             if !paths.is_empty() {
                 self.setting(OLD_BUNDLE, field, ["", &some_of(&paths)], impact::INCOMPLETE);
             }

@@ -7,7 +7,7 @@ use super::{ChangeKind, Side, Texts, is_derived, pieces, scripts};
 use crate::base::parallel;
 
 /// Bundle metadata, which is excluded from the comparison.
-pub(super) const METADATA_FILES: [&str; 2] = ["aic.map.json", ".aic-files"];
+const METADATA_FILES: [&str; 2] = ["aic.map.json", ".aic-files"];
 
 /// These files have hundreds of megabytes in the largest clusters, so they are read one at a time.
 const LARGE: [&str; 3] = ["network/cables.csv", "network/ports.csv", "plan.json"];

@@ -76,6 +76,27 @@ fn an_altered_bundle_fails() {
 }
 
 #[test]
+fn a_bundle_without_checksums_is_not_checked_for_edits() {
+    const WARNING: &str = "warning: old was not checked for edits";
+    let dir = project("app[3]", "app[4]");
+    let state = dir.path().join("old/.aic-state");
+    assert!(!diff(dir.path(), &[]).1.contains(WARNING));
+
+    std::fs::write(&state, r#"{"format": 1, "files": {}}"#).unwrap();
+    let (code, report) = diff(dir.path(), &[]);
+    assert!(code == 0 && report.contains(WARNING), "{report}");
+
+    std::fs::remove_file(&state).unwrap();
+    let (code, report) = diff(dir.path(), &[]);
+    assert!(code == 0 && report.contains(WARNING), "{report}");
+
+    // No build writes an empty index, so this damage is certain.
+    std::fs::write(dir.path().join("old/.aic-files"), "").unwrap();
+    let (code, report) = diff(dir.path(), &[]);
+    assert!(code == 1 && report.contains("unknown:Old bundle"), "{report}");
+}
+
+#[test]
 fn an_edited_bundle_can_be_allowed() {
     let dir = project("app[3]", "app[4]");
     let path = dir.path().join("old").join(CLASSES);
