@@ -235,11 +235,7 @@ fn summary(result: &Verification, c: &Compilation) -> String {
             row.passed,
             row.failed,
             row.not_checked,
-            if row.not_checked > 0 && !row.evidence.is_empty() {
-                format!("  from {}", row.evidence)
-            } else {
-                String::new()
-            }
+            if row.not_checked > 0 { format!("  from {}", row.evidence) } else { String::new() }
         )
     });
     let lines: String =

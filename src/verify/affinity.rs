@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::identity::Device;
-use super::{Outcome, Verifier, node_hosts};
+use super::{Outcome, Subject, Verifier, node_hosts};
 use crate::base::Diagnostic;
 use crate::design::HostId;
 use crate::evidence::facts::Value;
@@ -83,7 +83,7 @@ pub(super) fn check(v: &mut Verifier) {
             hosts.push((host, outcomes[host.index()]));
         }
     }
-    v.cover_hosts("GPU-to-NIC paths", hosts);
+    v.cover_hosts(Subject::GpuToNicPaths, hosts);
 }
 
 fn rail_cards(v: &Verifier, host: HostId) -> BTreeSet<u16> {

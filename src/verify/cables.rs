@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::causes::{self, Cause};
 use super::identity::Device;
 use super::links::Scan;
-use super::{Affected, Outcome, Verifier, ports, wiring};
+use super::{Affected, Outcome, Subject, Verifier, ports, wiring};
 use crate::Compilation;
 use crate::base::compact::Order as _;
 use crate::base::names::{count_of, some_of};
@@ -223,7 +223,7 @@ impl Cables<'_, '_> {
                 counted.push(*outcome);
             }
         }
-        self.v.cover("cables", counted);
+        self.v.cover(Subject::Cables, counted);
     }
 
     fn faulty_hosts(&self) -> BTreeSet<HostId> {

@@ -1,31 +1,10 @@
 //! Counts what has passed, what has failed and what was not checked.
 
-use super::{Coverage, Verifier};
-use crate::base::compact::Order as _;
+use super::{Coverage, Subject, Verifier};
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Severity, Span};
 use crate::design::HostId;
 use crate::evidence::facts::Fact;
-
-/// What produces the evidence for each subject.
-const EVIDENCE: [(&str, &str); 16] = [
-    ("hosts", "`run.sh collect`, `nvidia-smi -L`, `amd-smi static` or `lscpu`"),
-    ("GPU health", "`run.sh collect`, `nvidia-smi -q` or `amd-smi metric --ecc`"),
-    ("NVLinks", "`run.sh collect` or `nvidia-smi nvlink -s`"),
-    ("NVLink errors", "`run.sh collect` or `nvidia-smi nvlink -e`"),
-    ("Kubernetes nodes", "`run.sh collect` or `kubectl get nodes -o json`"),
-    ("GPU diagnostics", "`run.sh hosts` or `dcgmi diag -r 2`"),
-    ("cables", "`run.sh collect`, `ibnetdiscover` or `lldpctl`"),
-    ("host ports", "`run.sh collect`, `ibstat` or `ethtool`"),
-    ("port errors", "`run.sh collect`"),
-    ("RDMA bandwidth", "`run.sh rails` or `ib_write_bw`"),
-    ("etcd latency", "`run.sh etcd`"),
-    ("local disks", "`run.sh disks` on at least three equal hosts"),
-    ("volume throughput", "`run.sh storage`"),
-    ("checkpoints", "`run.sh checkpoint`"),
-    ("collectives in a host", "`run.sh hosts` or `all_reduce_perf`"),
-    ("collectives across hosts", "`run.sh fabric` or `all_reduce_perf`"),
-];
 
 /// The result of one item, such as a cable. A later variant overrides an earlier one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -67,14 +46,9 @@ pub struct Unjudged {
 impl Verifier<'_> {
     /// Adds a row to the coverage table, unless `outcomes` is empty. With `options.complete`, also
     /// reports an error if any item is not checked.
-    pub(super) fn cover(
-        &mut self,
-        subject: &'static str,
-        outcomes: impl IntoIterator<Item = Outcome>,
-    ) {
-        let evidence =
-            EVIDENCE.iter().find(|(name, _)| *name == subject).map_or("", |(_, how)| how);
-        let mut row = Coverage { subject, evidence, ..Coverage::default() };
+    pub(super) fn cover(&mut self, subject: Subject, outcomes: impl IntoIterator<Item = Outcome>) {
+        let (name, evidence) = (subject.name(), subject.evidence());
+        let mut row = Coverage { subject: name, evidence, ..Coverage::default() };
         for outcome in outcomes {
             match outcome {
                 Outcome::Passed => row.passed += 1,
@@ -85,7 +59,7 @@ impl Verifier<'_> {
 
         if self.options.complete && row.not_checked > 0 {
             let message =
-                format!("{subject}: no usable evidence for {}", count_of(row.not_checked, "item"));
+                format!("{name}: no usable evidence for {}", count_of(row.not_checked, "item"));
             let error = Diagnostic::error("AIC2012", message)
                 .at(self.c.design.cluster.at.head, "in this cluster")
                 .help(format!("pass the output of {evidence}"));
@@ -93,14 +67,14 @@ impl Verifier<'_> {
         }
 
         if row.passed + row.failed + row.not_checked > 0 {
-            self.out.coverage.push(row);
+            self.coverage.insert(subject, row);
         }
     }
 
     /// Like [`Self::cover`], for items that belong to hosts.
     pub(super) fn cover_hosts(
         &mut self,
-        subject: &'static str,
+        subject: Subject,
         items: impl IntoIterator<Item = (HostId, Outcome)>,
     ) {
         let mut outcomes = Vec::new();
@@ -111,12 +85,6 @@ impl Verifier<'_> {
             outcomes.push(outcome);
         }
         self.cover(subject, outcomes);
-    }
-
-    pub(super) fn sort_coverage(&mut self) {
-        self.out.coverage.order_by_key(|row| {
-            EVIDENCE.iter().position(|(name, _)| *name == row.subject).unwrap_or(usize::MAX)
-        });
     }
 
     /// Records why evidence was not judged.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::gpus::{self, Plan, Subjects};
 use super::problems::{Finding, Part, Problem};
-use super::{Outcome, Verifier, node_hosts, nodes};
+use super::{Outcome, Subject, Verifier, node_hosts, nodes};
 use crate::base::names::{count_of, some_of};
 use crate::base::{Diagnostic, Span};
 use crate::design::{HostId, System};
@@ -131,12 +131,12 @@ fn cover(v: &mut Verifier, plans: &Plans, statuses: &[Status]) {
         }
     }
 
-    v.cover_hosts("hosts", hardware.inventory);
-    v.cover_hosts("GPU health", hardware.health);
-    v.cover_hosts("NVLinks", hardware.nvlinks);
-    v.cover_hosts("NVLink errors", hardware.nvlink_errors);
-    v.cover_hosts("Kubernetes nodes", nodes);
-    v.cover_hosts("GPU diagnostics", dcgm);
+    v.cover_hosts(Subject::Hosts, hardware.inventory);
+    v.cover_hosts(Subject::GpuHealth, hardware.health);
+    v.cover_hosts(Subject::NvLinks, hardware.nvlinks);
+    v.cover_hosts(Subject::NvLinkErrors, hardware.nvlink_errors);
+    v.cover_hosts(Subject::Nodes, nodes);
+    v.cover_hosts(Subject::GpuDiagnostics, dcgm);
 }
 
 /// Judges DCGM's results. A failure is not reported if another tool has shown a GPU fault.

@@ -16,6 +16,7 @@ mod ports;
 mod problems;
 mod rdma;
 mod storage;
+mod subject;
 mod tools;
 mod unnamed_ports;
 mod wiring;
@@ -32,6 +33,7 @@ use crate::evidence::Observed;
 use crate::evidence::facts::Fact;
 use coverage::{Outcome, Unjudged};
 use identity::{Device, Identity};
+use subject::Subject;
 
 /// Additional input.
 #[derive(Clone, Debug, Default)]
@@ -95,6 +97,7 @@ struct Verifier<'a> {
     identity: Identity<'a>,
     options: &'a Options,
     out: Verification,
+    coverage: BTreeMap<Subject, Coverage>,
     /// The evidence that was not judged, by reason.
     unjudged: BTreeMap<String, Unjudged>,
     /// The hosts that are down or cut off, and have a finding for it.
@@ -109,6 +112,7 @@ pub fn verify(c: &Compilation, observed: &Observed, options: &Options) -> Verifi
         identity: Identity::new(c, observed, &options.names),
         options,
         out: Verification::default(),
+        coverage: BTreeMap::new(),
         unjudged: BTreeMap::new(),
         offline: BTreeSet::new(),
     };
@@ -124,7 +128,7 @@ pub fn verify(c: &Compilation, observed: &Observed, options: &Options) -> Verifi
     workloads::check(&mut v);
 
     v.report_unjudged();
-    v.sort_coverage();
+    v.out.coverage = v.coverage.into_values().collect();
     v.out
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::cables::{Cables, LinkGroup, label};
 use super::identity::{Device, Socket};
-use super::{Outcome, Verifier};
+use super::{Outcome, Subject, Verifier};
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Severity, Span};
 use crate::design::Fabric;
@@ -66,7 +66,7 @@ pub(super) fn check(cables: &mut Cables) -> BTreeSet<usize> {
     };
     super::unnamed_ports::check(cables.v, &reports, &mut outcomes, &has_finding);
 
-    cover(cables.v, "host ports", &outcomes, |fabric| !fabric.management);
+    cover(cables.v, Subject::HostPorts, &outcomes, |fabric| !fabric.management);
     states.active
 }
 
@@ -244,7 +244,7 @@ pub(super) fn check_counters(cables: &mut Cables) {
             cables.report(worst.diagnostic(&subject, fact.at), &[link]);
         }
     }
-    cover(cables.v, "port errors", &outcomes, Fabric::is_infiniband);
+    cover(cables.v, Subject::PortErrors, &outcomes, Fabric::is_infiniband);
 }
 
 /// The errors of a port without a known name belong to its host.
@@ -267,7 +267,7 @@ fn report_unplanned_port(v: &mut Verifier, fact: &Fact, port: &Endpoint, excess:
 /// Counts the host ports on the fabrics that `is_counted` selects. `outcomes` is indexed by link.
 fn cover(
     v: &mut Verifier,
-    subject: &'static str,
+    subject: Subject,
     outcomes: &[Outcome],
     is_counted: fn(&Fabric) -> bool,
 ) {

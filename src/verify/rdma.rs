@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::identity::Device;
-use super::{Outcome, Verifier, note_peers, too_low};
+use super::{Outcome, Subject, Verifier, note_peers, too_low};
 use crate::design::HostId;
 use crate::evidence::facts::{Fact, Value};
 use crate::lower::acceptance::has_verbs;
@@ -52,7 +52,7 @@ pub(super) fn check(v: &mut Verifier, miswired: &BTreeSet<HostId>) -> BTreeSet<H
     }
 
     cover_rails(v, &outcomes);
-    v.cover("other RDMA logs", without_host);
+    v.cover(Subject::OtherRdmaLogs, without_host);
     slow
 }
 
@@ -146,5 +146,5 @@ fn cover_rails(v: &mut Verifier, outcomes: &[Devices]) {
             }
         }
     }
-    v.cover_hosts("RDMA bandwidth", ports);
+    v.cover_hosts(Subject::RdmaBandwidth, ports);
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Outcome, Verifier, median, too_low};
+use super::{Outcome, Subject, Verifier, median, too_low};
 use crate::base::quantity::to_f64;
 use crate::base::{Diagnostic, Span};
 use crate::design::{Access, HostId, Volume, Workload};
@@ -108,7 +108,7 @@ fn check_etcd(v: &mut Verifier, tests: &Tests) {
             v.report_host(slow_etcd(&v.name(host), milliseconds), fact.at, host);
         }
     }
-    v.cover("etcd latency", outcomes.into_values());
+    v.cover(Subject::EtcdLatency, outcomes.into_values());
 }
 
 fn slow_etcd(host: &str, milliseconds: f64) -> Diagnostic {
@@ -142,7 +142,7 @@ fn check_volumes(v: &mut Verifier, tests: &Tests) {
             outcomes.push(Outcome::NotChecked);
         }
     }
-    v.cover("volume throughput", outcomes);
+    v.cover(Subject::VolumeThroughput, outcomes);
 }
 
 enum Throughput {
@@ -252,7 +252,7 @@ fn check_checkpoints(v: &mut Verifier, tests: &Tests) {
             None => Outcome::NotChecked,
         });
     }
-    v.cover("checkpoints", outcomes);
+    v.cover(Subject::Checkpoints, outcomes);
 }
 
 /// The seconds that an action on a checkpoint takes, and those that the design allows.
@@ -343,7 +343,7 @@ fn check_local_disks(v: &mut Verifier, tests: &Tests) {
     }
 
     let hosts = design.pools.iter().filter(|pool| pool.gpu.is_some()).flat_map(|pool| &pool.hosts);
-    v.cover_hosts("local disks", hosts.map(|id| (*id, outcomes[id.index()])));
+    v.cover_hosts(Subject::LocalDisks, hosts.map(|id| (*id, outcomes[id.index()])));
 }
 
 /// Compares the samples of one system with their median, and updates `outcomes`, which is indexed

@@ -222,6 +222,16 @@ fn verify_compares_the_paths_to_the_nics() {
 }
 
 #[test]
+fn verify_names_the_evidence_for_the_paths_to_the_nics() {
+    let dir = directory(&[("cluster.aic", RAILS), ("g-0.txt", "CPU(s): 224\nVendor ID: Intel\n")]);
+    let (code, out, errors) = aic(dir.path(), &["verify", "g-0.txt", "--complete"]);
+
+    let report = out + &errors;
+    let row = report.lines().find(|line| line.starts_with("  GPU-to-NIC paths")).unwrap();
+    assert!(code == 1 && row.ends_with("`nvidia-smi topo -m`"), "{report}");
+}
+
+#[test]
 fn a_rollout_checks_the_devices_while_a_host_is_in_maintenance() {
     let design = "use std
         cluster lab { kubernetes = \"1.36\", maintenance = gpu[1] }

@@ -5,7 +5,7 @@ mod verdict;
 
 use std::collections::BTreeSet;
 
-use super::{Outcome, Verifier, note_peers};
+use super::{Outcome, Subject, Verifier, note_peers};
 use crate::base::compact::Order as _;
 use crate::base::escape::shell_word;
 use crate::design::HostId;
@@ -194,7 +194,7 @@ impl<'a> Results<'a> {
         }
 
         cover_gpu_hosts(v, &within, &across);
-        v.cover("other collective logs", without_host);
+        v.cover(Subject::OtherCollectiveLogs, without_host);
     }
 }
 
@@ -213,8 +213,8 @@ fn cover_gpu_hosts(v: &mut Verifier, within: &[Outcome], across: &[Outcome]) {
         }
     }
 
-    v.cover_hosts("collectives in a host", multi_gpu);
-    v.cover_hosts("collectives across hosts", networked);
+    v.cover_hosts(Subject::CollectivesInHost, multi_gpu);
+    v.cover_hosts(Subject::CollectivesAcrossHosts, networked);
 }
 
 /// The last host of an odd number runs with the first.
