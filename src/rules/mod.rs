@@ -40,7 +40,8 @@ mod storage;
 mod wording;
 mod workloads;
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, LazyLock};
 
 use crate::base::Span;
 use crate::base::parallel::parts;
@@ -531,7 +532,10 @@ fn run_rules(rules: &[&Rule], context: &Context, projected: Option<&Context>) ->
 
 /// Finds a rule by its code, ignoring case.
 pub fn find(code: &str) -> Option<&'static Rule> {
-    all().find(|rule| rule.code.eq_ignore_ascii_case(code))
+    static BY_CODE: LazyLock<BTreeMap<&str, &Rule>> =
+        LazyLock::new(|| all().map(|rule| (rule.code, rule)).collect());
+
+    BY_CODE.get(&*code.to_ascii_uppercase()).copied()
 }
 
 /// Whether the rule that reported `diagnostic` has a property.

@@ -61,7 +61,13 @@ fn join_removals(edits: &mut Vec<Replacement>) {
 /// A file that imports single products also needs the one that an edit names.
 fn missing_import(sources: &SourceMap, (span, name): &Replacement) -> Option<Replacement> {
     const LIST: &str = "use std.{";
-    let text = &sources.get(span.file).text;
+    let source = sources.get(span.file);
+    // A file of manifests can be large, and have thousands of edits.
+    if !source.name.ends_with(".aic") {
+        return None;
+    }
+
+    let text = &source.text;
     let start = (text.find(LIST)? + LIST.len()) as u32;
     crate::lang::stdlib::find(name)?;
 
