@@ -12,7 +12,7 @@ mod process;
 use std::ffi::OsString;
 use std::fs;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::Instant;
 
 /// The commands take turns, so that a change in machine load affects all of them.
@@ -65,11 +65,15 @@ fn start(dir: &Path, line: &str) -> Child {
 fn run(dir: &Path, line: &str) -> f64 {
     let started = Instant::now();
     let status = start(dir, line).wait().expect("failed to wait for the command");
-    // The design has single points of failure, and growth without a lock file renumbers hosts.
+    assert_expected(dir, line, status);
+    started.elapsed().as_secs_f64() * 1e3
+}
+
+fn assert_expected(dir: &Path, line: &str, status: ExitStatus) {
+    // The design has single points of failure, and new addresses can block connections.
     let is_expected =
         (line.ends_with("--failures") || line.ends_with("drain")) && status.code() == Some(1);
     assert!(status.success() || is_expected, "`{line}` failed in {}", dir.display());
-    started.elapsed().as_secs_f64() * 1e3
 }
 
 fn write(path: &Path, text: &str) {
@@ -177,7 +181,7 @@ fn memory(root: &Path, hosts: usize) {
     write(&root.join("grown.aic"), &partitioned_design(hosts + 4));
     write(&root.join("moved.aic"), &text.replace("cidr = 2", "cidr = 3"));
     for (label, _, line) in [COMMANDS[0], COMMANDS[1], COMMANDS[6], COMMANDS[7], COMMANDS[8]] {
-        process::report(label, start(root, line));
+        assert_expected(root, line, process::report(label, start(root, line)));
     }
 }
 

@@ -41,10 +41,12 @@ fn main() {
         command.args(["verify", "results", "--complete", "--format", "json"]).current_dir(&root);
         command.stdout(fs::File::create(&report).expect("failed to create the report"));
         let label = format!("verify, {hosts} hosts, {} MiB of evidence", bytes >> 20);
-        process::report(&label, command.spawn().expect("failed to start aic"));
+        let status = process::report(&label, command.spawn().expect("failed to start aic"));
+        assert!(status.success(), "the evidence is not healthy and complete");
+
         let report = fs::read(report).expect("failed to read the report");
         let report: Value = serde_json::from_slice(&report).expect("the report is not JSON");
-        assert_eq!(report["coverage"].as_array().map(Vec::len), Some(16), "a check is missing");
+        assert_eq!(report["coverage"].as_array().map(Vec::len), Some(17), "a check is missing");
     }
 }
 
@@ -184,6 +186,26 @@ fn control_plane_sections() -> Vec<(&'static str, String)> {
     ]
 }
 
+/// The output of `nvidia-smi topo -m`, in which each GPU shares a PCIe switch with one NIC.
+fn topology_matrix() -> String {
+    let mut out = String::new();
+    for kind in ["GPU", "NIC"] {
+        for number in 0..8 {
+            let _ = write!(out, "\t{kind}{number}");
+        }
+    }
+
+    for gpu in 0..8 {
+        let _ = write!(out, "\nGPU{gpu}");
+        for (own, other) in [("\t X ", "\tNV18"), ("\tPXB", "\tSYS")] {
+            for number in 0..8 {
+                out += if number == gpu { own } else { other };
+            }
+        }
+    }
+    out
+}
+
 /// What `run.sh` records on a host with eight H100 GPUs, by label.
 fn gpu_sections(host: &str) -> Vec<(&'static str, String)> {
     let each = |count, line: &dyn Fn(usize) -> String| (0..count).map(line).collect::<String>();
@@ -198,17 +220,13 @@ fn gpu_sections(host: &str) -> Vec<(&'static str, String)> {
     let sysfs = rails.iter().flat_map(|rail| {
         files.split(',').map(move |file| format!("/sys/class/infiniband/{rail}/ports/1/{file}\n"))
     });
-    let paths = |a| each(8, &|b| if a == b { "\t X ".into() } else { "\tNV18".into() });
     let mut out = vec![
         (
             "facts nvidia-smi",
             "index, name, ecc.errors.uncorrected.volatile.total\n".to_owned()
                 + &each(8, &|n| format!("{n}, {name}, 0\n")),
         ),
-        (
-            "facts nvidia-smi",
-            each(8, &|n| format!("\tGPU{n}")) + &each(8, &|a| format!("\nGPU{a}{}", paths(a))),
-        ),
+        ("facts nvidia-smi", topology_matrix()),
         ("facts nvidia-smi", links(&|n| format!("\t Link {n}: 26.562 GB/s\n"))),
         (
             "facts nvidia-smi",

@@ -1,7 +1,7 @@
 //! Selects and measures the program of a benchmark.
 
 use std::ffi::OsString;
-use std::process::Child;
+use std::process::{Child, ExitStatus};
 use std::time::{Duration, Instant};
 
 /// The binary that `AIC` names, or else the one of this build.
@@ -9,16 +9,18 @@ pub fn aic() -> OsString {
     std::env::var_os("AIC").unwrap_or_else(|| env!("CARGO_BIN_EXE_aic").into())
 }
 
-/// Waits for a command that must succeed, and prints its wall time and peak memory. Needs Linux.
+/// Waits for a command, and prints its wall time and peak memory. Needs Linux.
 #[allow(dead_code, reason = "not every benchmark measures memory")]
-pub fn report(label: &str, mut child: Child) {
+#[must_use]
+pub fn report(label: &str, mut child: Child) -> ExitStatus {
     let (started, mut peak) = (Instant::now(), 0);
     while child.try_wait().expect("failed to wait for the command").is_none() {
         peak = peak_kib(child.id()).unwrap_or(peak);
         std::thread::sleep(Duration::from_millis(10));
     }
-    assert!(child.wait().is_ok_and(|status| status.success()), "`{label}` failed");
+
     println!("{:9} ms {:6} MiB  {label}", started.elapsed().as_millis(), peak >> 10);
+    child.wait().expect("failed to wait for the command")
 }
 
 fn peak_kib(process: u32) -> Option<u64> {
