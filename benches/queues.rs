@@ -1,15 +1,19 @@
 //! Measures how the time of `aic check` grows with the number of queues and workloads.
 //!
-//! Usage: `cargo bench --bench queues`.
+//! Usage: `cargo bench --bench queues`. Set `AIC` to measure another binary.
+#![allow(clippy::disallowed_methods, reason = "the benchmark writes files and starts programs")]
 
-use std::collections::BTreeMap;
+mod process;
+
 use std::fmt::Write as _;
+use std::path::Path;
+use std::process::Command;
 use std::time::Instant;
 
 const ROUNDS: usize = 9;
 
 /// Each queue has ten workloads and two hosts. Half of the queues borrow from the other half.
-fn design(queues: usize) -> BTreeMap<String, String> {
+fn design(queues: usize) -> String {
     let mut text = format!(
         r#"use std
 cluster bench {{ kubernetes = "1.36", pods {{ cidr = 10.128.0.0/12 }} }}
@@ -41,20 +45,34 @@ pool services {{ hosts = infra.cpu }}
             );
         }
     }
-    BTreeMap::from([("cluster.aic".into(), text)])
+    text
+}
+
+/// Returns the wall time in milliseconds.
+fn check(design: &Path) -> f64 {
+    let started = Instant::now();
+    let output = Command::new(process::aic()).arg("check").arg(design).output();
+
+    let output = output.expect("failed to start aic");
+    assert!(output.status.success(), "{output:?}");
+    started.elapsed().as_secs_f64() * 1e3
 }
 
 fn main() {
-    let designs = [20, 200].map(design);
+    let dir = tempfile::tempdir().expect("failed to create a temporary directory");
+    let designs = [20, 200].map(|queues| {
+        let path = dir.path().join(format!("queues-{queues}.aic"));
+        std::fs::write(&path, design(queues)).expect("failed to write the design");
+        path
+    });
+
     let mut times = [Vec::new(), Vec::new()];
     for _ in 0..ROUNDS {
-        for (files, times) in designs.iter().zip(&mut times) {
-            let started = Instant::now();
-            let checked = aic::check(files, "cluster.aic", Default::default(), &Default::default());
-            times.push(started.elapsed().as_secs_f64() * 1e3);
-            assert!(!checked.compilation.has_errors(), "{:?}", checked.compilation.diagnostics);
+        for (design, times) in designs.iter().zip(&mut times) {
+            times.push(check(design));
         }
     }
+
     let [small, large] =
         times.map(|mut times| *times.select_nth_unstable_by(ROUNDS / 2, f64::total_cmp).1);
     println!("{small:9.1} ms  20 queues, 200 workloads");
