@@ -15,9 +15,6 @@ use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::Instant;
 
-/// The commands take turns, so that a change in machine load affects all of them.
-const ROUNDS: usize = 9;
-
 /// Each command is a label, a project directory and a command line.
 const COMMANDS: [(&str, &str, &str); 11] = [
     ("check", "plain", "aic check"),
@@ -98,13 +95,19 @@ fn create_projects(root: &Path, hosts: usize, aic: &str) {
         .expect("failed to copy the cabling list");
 }
 
+/// How often each command runs. A short command varies more, so a small design gets more rounds.
+fn rounds(hosts: usize) -> usize {
+    if hosts <= 1000 { 99 } else { 15 }
+}
+
+/// The commands take turns, so that a change in machine load affects all of them.
 fn speed(root: &Path, hosts: usize) {
     let has_jrsonnet = Command::new("jrsonnet").arg("--version").output().is_ok();
     let commands = &COMMANDS[..COMMANDS.len() - usize::from(!has_jrsonnet)];
     let programs = &["aic", "baseline"][..1 + usize::from(std::env::var_os("BASELINE").is_some())];
     programs.iter().for_each(|program| create_projects(&root.join(program), hosts, program));
     let mut times = vec![vec![Vec::new(); commands.len()]; programs.len()];
-    for round in 0..ROUNDS {
+    for round in 0..rounds(hosts) {
         for program in programs {
             run(&root.join(program).join("plain"), "rm -rf build copy");
         }
@@ -126,7 +129,8 @@ fn speed(root: &Path, hosts: usize) {
             }
         }
     }
-    let median = |times: &mut Vec<f64>| *times.select_nth_unstable_by(ROUNDS / 2, f64::total_cmp).1;
+    let middle = rounds(hosts) / 2;
+    let median = |times: &mut Vec<f64>| *times.select_nth_unstable_by(middle, f64::total_cmp).1;
     let medians =
         Vec::from_iter(times.iter_mut().map(|all| {
             Vec::from_iter(all.iter_mut().filter(|times| !times.is_empty()).map(median))
