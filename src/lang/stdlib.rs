@@ -48,7 +48,10 @@ static INDEX: LazyLock<BTreeMap<&'static str, (Place, &'static str)>> = LazyLock
 fn item_starts(text: &str) -> Vec<(usize, Option<(&str, &str)>)> {
     let mut starts = Vec::new();
     let (mut offset, mut docs) = (0, None);
-    for line in text.split_inclusive('\n') {
+
+    // Every command builds the index, and `memchr` finds lines several times faster than `split`.
+    for end in memchr::memchr_iter(b'\n', text.as_bytes()).chain([text.len()]) {
+        let line = &text[offset..end];
         if line.starts_with("///") {
             docs.get_or_insert(offset);
         } else if line.starts_with(|c: char| c.is_ascii_lowercase()) {
@@ -56,7 +59,7 @@ fn item_starts(text: &str) -> Vec<(usize, Option<(&str, &str)>)> {
         } else {
             docs = None;
         }
-        offset += line.len();
+        offset = end + 1;
     }
     starts
 }
