@@ -23,7 +23,7 @@ pub fn document(document: &Document) -> String {
 /// Replaces placeholder keys with comments. If a placeholder starts a list element, its dash moves
 /// to the next line.
 fn replace_marks(text: &str, reasons: &[(String, String)]) -> String {
-    let mut out = String::new();
+    let mut out = String::with_capacity(text.len());
     let mut dash = false;
     for line in text.lines() {
         let content = line.trim_start_matches([' ', '-']);
@@ -39,7 +39,7 @@ fn replace_marks(text: &str, reasons: &[(String, String)]) -> String {
                 out += &format!("{}- {content}\n", &line[..indent - 2]);
                 dash = false;
             }
-            None => out += &format!("{line}\n"),
+            None => out.extend([line, "\n"]),
         }
     }
     out
@@ -69,15 +69,14 @@ fn comment(reason: &str, indent: &str) -> String {
 /// Inserts a placeholder before the field at `pointer`, or as the first field of a list element.
 /// Returns false if the field does not exist.
 fn mark(value: &mut Value, pointer: &str, mark: &str) -> bool {
-    let (head, rest) = match pointer[1..].split_once('/') {
-        Some((head, rest)) => (head, Some(format!("/{rest}"))),
-        None => (&pointer[1..], None),
-    };
+    let path = &pointer[1..];
+    let (head, rest) = path.split_at(path.find('/').unwrap_or(path.len()));
     let key = head.replace("~1", "/");
-    match rest {
-        Some(rest) => child_mut(value, &key).is_some_and(|inner| self::mark(inner, &rest, mark)),
-        None => mark_here(value, &key, mark),
+
+    if rest.is_empty() {
+        return mark_here(value, &key, mark);
     }
+    child_mut(value, &key).is_some_and(|inner| self::mark(inner, rest, mark))
 }
 
 /// Looks up a map field by key, or a list element by index or name.
