@@ -93,6 +93,22 @@ fn renumbering_fails_the_review_and_warns_in_a_build() {
 }
 
 #[test]
+fn a_large_previous_plan_is_also_checked_for_moved_addresses() {
+    let dir = directory(&[]);
+    write_files(dir.path(), &design("lab"));
+    assert_eq!(aic(dir.path(), &["build"]).0, 0);
+
+    // A plan of this size is parsed on a second thread.
+    let path = dir.path().join("build/plan.json");
+    let plan = std::fs::read_to_string(&path).unwrap();
+    std::fs::write(&path, plan + &"\n".repeat(1 << 20)).unwrap();
+
+    let added = "host added : cpu_1u\npool added { hosts = added }\nhost app[3]";
+    write_files(dir.path(), &with_edits(&design("lab"), &[("host app[3]", added)]));
+    assert!(aic(dir.path(), &["build"]).2.contains("this build changes the address of 7 hosts"));
+}
+
+#[test]
 fn a_hosted_issuer_is_a_single_point_of_failure() {
     let dir = directory(&[]);
     write_files(

@@ -9,8 +9,11 @@ use serde::Deserialize;
 use crate::base::names::{count_of, some_of};
 use crate::{Compilation, compare};
 
+const PLAN: &str = "plan.json";
+
+/// The part of `plan.json` that has the addresses.
 #[derive(Deserialize)]
-struct Plan {
+pub struct Plan {
     hosts: Vec<Host>,
 }
 
@@ -20,14 +23,24 @@ struct Host {
     address: Option<IpAddr>,
 }
 
-pub fn warning(bundle: &Path, c: &Compilation) -> Option<String> {
-    let path = bundle.join("plan.json");
-    let plan: Plan = match serde_json::from_str(&crate::disk::read(&path).ok()?) {
+/// Parses the plan of the previous bundle, if there is one.
+pub fn read_plan(bundle: &Path) -> Option<serde_json::Result<Plan>> {
+    let text = crate::disk::read(&bundle.join(PLAN)).ok()?;
+    Some(serde_json::from_str(&text))
+}
+
+/// Whether the plan is so large that parsing it is worth a thread.
+pub fn has_large_plan(bundle: &Path) -> bool {
+    bundle.join(PLAN).metadata().is_ok_and(|file| file.len() > 256 << 10)
+}
+
+pub fn warning(bundle: &Path, plan: serde_json::Result<Plan>, c: &Compilation) -> Option<String> {
+    let plan = match plan {
         Ok(plan) => plan,
         Err(error) => {
             return Some(format!(
                 "warning: the previous addresses were not checked: {}: {error}",
-                path.display()
+                bundle.join(PLAN).display()
             ));
         }
     };

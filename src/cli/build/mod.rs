@@ -14,6 +14,7 @@ use super::check::{exit_code, report, report_failure, verdict};
 use super::options::check;
 use super::sides::load_bundle;
 use super::{CompileArgs, lock, print_json, print_line, print_with, progress};
+use crate::base::parallel;
 use crate::bundle::{Part, has_mode};
 use crate::compare::report::text;
 use crate::compare::{Side, compare_for_report};
@@ -121,16 +122,26 @@ fn check_target(
     arguments: &Arguments,
 ) -> Result<((Target, Compilation), Option<Artifacts>), String> {
     let common = &arguments.common;
-    if arguments.emit.is_none() && !arguments.check {
-        nics::import_macs(&target, &output_dir(arguments, &target, multi_site), common)?;
+    let previous = disk::Disk { root: output_dir(arguments, &target, multi_site) };
+    let is_writing = arguments.emit.is_none() && !arguments.check;
+    if is_writing {
+        nics::import_macs(&target, &previous.root, common)?;
     }
-    let mut checked = check(&target.disk, &target, common)?;
-    let (c, previous) =
-        (&mut checked.compilation, disk::Disk { root: output_dir(arguments, &target, multi_site) });
+
+    let (previous_plan, checked) = parallel::join(
+        is_writing && addresses::has_large_plan(&previous.root),
+        || if is_writing { addresses::read_plan(&previous.root) } else { None },
+        || check(&target.disk, &target, common),
+    );
+    let mut checked = checked?;
+
+    let c = &mut checked.compilation;
     if !c.has_errors() && arguments.emit.is_none() {
         if !arguments.check {
             lock::Site::new(&target, common)?.check_not_lost(&previous.root, c)?;
-            if let Some(warning) = addresses::warning(&previous.root, c) {
+            if let Some(plan) = previous_plan
+                && let Some(warning) = addresses::warning(&previous.root, plan, c)
+            {
                 eprintln!("{warning}");
             }
         }
