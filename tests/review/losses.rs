@@ -109,6 +109,49 @@ fn a_large_previous_plan_is_also_checked_for_moved_addresses() {
 }
 
 #[test]
+fn an_unreadable_record_of_the_previous_addresses_is_not_checked() {
+    const NOT_TEXT: &[u8] = b"\x00\xff\x81\x00\x00\x00\x9d\xfe\x00";
+    const NO_ADDRESS: &[u8] = b"device,interface,network,address\napp-01,eth0,lan,10.0.0\n";
+
+    // Each case is the part that is built, the damaged file, and its content unless it is deleted.
+    let cases = [
+        ("plan.json", "plan.json", Some(NOT_TEXT)),
+        ("plan.json", "plan.json", Some(b"{".as_slice())),
+        ("plan.json", "plan.json", None),
+        ("network", "network/addresses.csv", Some(NOT_TEXT)),
+        ("network", "network/addresses.csv", Some(NO_ADDRESS)),
+        ("network", "network/addresses.csv", None),
+    ];
+    for (part, file, content) in cases {
+        let dir = directory(&[]);
+        write_files(dir.path(), &design("lab"));
+        let (code, _, first) = aic(dir.path(), &["build", "--only", part]);
+        assert!(code == 0 && !first.contains("previous addresses"), "{first}");
+
+        let path = dir.path().join("build").join(file);
+        match content {
+            Some(bytes) => std::fs::write(path, bytes).unwrap(),
+            None => std::fs::remove_file(path).unwrap(),
+        }
+
+        let (code, _, second) = aic(dir.path(), &["build"]);
+        let warning = format!("the previous addresses were not checked: build/{file}: ");
+        assert!(code == 0 && second.contains(&warning), "{file}, {content:?}: {second}");
+    }
+}
+
+#[test]
+fn a_partial_bundle_without_a_plan_is_checked_for_moved_addresses() {
+    let dir = directory(&[]);
+    write_files(dir.path(), &design("lab"));
+    assert_eq!(aic(dir.path(), &["build", "--only", "network"]).0, 0);
+
+    let added = "host added : cpu_1u\npool added { hosts = added }\nhost app[3]";
+    write_files(dir.path(), &with_edits(&design("lab"), &[("host app[3]", added)]));
+    assert!(aic(dir.path(), &["build"]).2.contains("this build changes the address of 7 hosts"));
+}
+
+#[test]
 fn a_hosted_issuer_is_a_single_point_of_failure() {
     let dir = directory(&[]);
     write_files(

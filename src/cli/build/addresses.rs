@@ -7,12 +7,16 @@ use std::path::Path;
 use serde::Deserialize;
 
 use crate::base::names::{count_of, some_of};
-use crate::{Compilation, compare};
+use crate::bundle::saved::SavedBundle;
+use crate::{Compilation, compare, disk};
 
 const PLAN: &str = "plan.json";
 
+/// The node address of each host, by name.
+type Addresses = BTreeMap<String, IpAddr>;
+
 /// The part of `plan.json` that has the addresses.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 pub struct Plan {
     hosts: Vec<Host>,
 }
@@ -23,10 +27,22 @@ struct Host {
     address: Option<IpAddr>,
 }
 
-/// Parses the plan of the previous bundle, if there is one.
-pub fn read_plan(bundle: &Path) -> Option<serde_json::Result<Plan>> {
-    let text = crate::disk::read(&bundle.join(PLAN)).ok()?;
-    Some(serde_json::from_str(&text))
+/// Parses the plan of the previous bundle. It has no hosts if no build has written a plan.
+pub fn read_plan(bundle: &Path) -> Result<Plan, String> {
+    let Some(text) = read_previous(bundle, PLAN)? else {
+        return Ok(Plan::default());
+    };
+    serde_json::from_str(&text).map_err(|error| format!("{}: {error}", bundle.join(PLAN).display()))
+}
+
+/// Reads a file of the previous bundle. A missing file is an error only if a build wrote it.
+fn read_previous(bundle: &Path, file: &str) -> Result<Option<String>, String> {
+    let path = bundle.join(file);
+    let was_written = || SavedBundle::open(bundle).is_some_and(|saved| saved.paths.contains(file));
+    if !path.exists() && !was_written() {
+        return Ok(None);
+    }
+    disk::read(&path).map(Some)
 }
 
 /// Whether the plan is so large that parsing it is worth a thread.
@@ -34,22 +50,13 @@ pub fn has_large_plan(bundle: &Path) -> bool {
     bundle.join(PLAN).metadata().is_ok_and(|file| file.len() > 256 << 10)
 }
 
-pub fn warning(bundle: &Path, plan: serde_json::Result<Plan>, c: &Compilation) -> Option<String> {
-    let plan = match plan {
-        Ok(plan) => plan,
+pub fn warning(bundle: &Path, plan: Result<Plan, String>, c: &Compilation) -> Option<String> {
+    let before = match plan.and_then(|plan| previous_addresses(bundle, plan, c)) {
+        Ok(addresses) => addresses,
         Err(error) => {
-            return Some(format!(
-                "warning: the previous addresses were not checked: {}: {error}",
-                bundle.join(PLAN).display()
-            ));
+            return Some(format!("warning: the previous addresses were not checked: {error}"));
         }
     };
-    let mut before = BTreeMap::from_iter(
-        plan.hosts.into_iter().filter_map(|host| Some((host.name, host.address?))),
-    );
-    if before.is_empty() {
-        before = from_table(bundle, c)?;
-    }
 
     let mut moves = Vec::new();
     for (id, host) in c.design.hosts.with_ids() {
@@ -75,11 +82,33 @@ pub fn warning(bundle: &Path, plan: serde_json::Result<Plan>, c: &Compilation) -
     })
 }
 
-/// Plans before 0.4.0 have no addresses, but the address table has.
-fn from_table(bundle: &Path, c: &Compilation) -> Option<BTreeMap<String, IpAddr>> {
-    let network = &c.design.networks[c.design.node_network()?];
-    let table = crate::disk::read(&bundle.join(compare::ADDRESSES)).ok()?;
+fn previous_addresses(bundle: &Path, plan: Plan, c: &Compilation) -> Result<Addresses, String> {
+    let planned = Addresses::from_iter(
+        plan.hosts.into_iter().filter_map(|host| Some((host.name, host.address?))),
+    );
+    if !planned.is_empty() {
+        return Ok(planned);
+    }
 
-    let addresses = compare::addresses_on(&table, &network.name).into_iter();
-    Some(addresses.filter_map(|(host, address)| Some((host, address.parse().ok()?))).collect())
+    // Plans before 0.4.0 have no addresses, and a partial bundle may have no plan.
+    from_table(bundle, c)
+}
+
+fn from_table(bundle: &Path, c: &Compilation) -> Result<Addresses, String> {
+    let mut addresses = Addresses::new();
+    let Some(network) = c.design.node_network() else {
+        return Ok(addresses);
+    };
+    let Some(table) = read_previous(bundle, compare::ADDRESSES)? else {
+        return Ok(addresses);
+    };
+
+    for (host, text) in compare::addresses_on(&table, &c.design.networks[network].name) {
+        let Ok(address) = text.parse() else {
+            let path = bundle.join(compare::ADDRESSES);
+            return Err(format!("{}: `{text}` is not an IP address", path.display()));
+        };
+        addresses.insert(host, address);
+    }
+    Ok(addresses)
 }

@@ -130,7 +130,7 @@ fn check_target(
 
     let (previous_plan, checked) = parallel::join(
         is_writing && addresses::has_large_plan(&previous.root),
-        || if is_writing { addresses::read_plan(&previous.root) } else { None },
+        || is_writing.then(|| addresses::read_plan(&previous.root)),
         || check(&target.disk, &target, common),
     );
     let mut checked = checked?;
