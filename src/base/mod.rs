@@ -10,6 +10,7 @@ pub(crate) mod k8s_quantity;
 pub mod names;
 pub mod parallel;
 pub mod quantity;
+pub(crate) mod records;
 pub mod sheet;
 pub mod source;
 pub mod table;

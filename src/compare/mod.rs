@@ -30,7 +30,7 @@ mod tables;
 mod verdict;
 
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) use provides::{ADDRESSES, addresses_on};
+pub(crate) use provides::ADDRESSES;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,7 +1,6 @@
 //! Reads assignments from a bundle, to create a lock file or recover a lost one.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -11,6 +10,7 @@ use super::pdus;
 use super::plan::{Devices, placed};
 use crate::base::Sources;
 use crate::base::compact::IntoMap as _;
+use crate::base::records::{self, Address, Record};
 use crate::design::Defaults;
 use crate::design::{Design, Lock, LockedDevice, Plug};
 use crate::topology::{Tier, Topology, racks};
@@ -87,12 +87,8 @@ struct Cable {
     label: String,
 }
 
-#[derive(Deserialize)]
-struct Address {
-    device: String,
-    interface: String,
-    network: String,
-    address: IpAddr,
+impl Record for Cable {
+    const KEY: &str = "a_device";
 }
 
 /// Collects the assignments read from a bundle.
@@ -237,18 +233,21 @@ fn pair_of(address: &str) -> Option<u32> {
 }
 
 /// Parses a JSON file in the bundle. A missing file yields the default value.
+/// Reads a file of the bundle. A partial bundle may lack it, but an unreadable file is an error.
+fn read_file(bundle: &dyn Sources, path: &str) -> Result<Option<String>, String> {
+    match bundle.read(path) {
+        Some(text) => Ok(Some(text)),
+        None => bundle.fault(path).map_or(Ok(None), Err),
+    }
+}
+
 fn json<T: DeserializeOwned + Default>(bundle: &dyn Sources, path: &str) -> Result<T, String> {
-    let read = |text: String| serde_json::from_str(&text).map_err(|e| format!("{path}: {e}"));
-    bundle.read(path).map_or_else(|| Ok(T::default()), read)
+    let Some(text) = read_file(bundle, path)? else { return Ok(T::default()) };
+    serde_json::from_str(&text).map_err(|error| format!("{path}: {error}"))
 }
 
 /// Calls `take` for each row of a CSV file in the bundle.
-fn rows<T: DeserializeOwned>(
-    bundle: &dyn Sources,
-    path: &str,
-    mut take: impl FnMut(T),
-) -> Result<(), String> {
-    let text = bundle.read(path).unwrap_or_default();
-    let mut rows = csv::Reader::from_reader(text.as_bytes()).into_deserialize();
-    rows.try_for_each(|row| row.map(&mut take)).map_err(|e| format!("{path}: {e}"))
+fn rows<T: Record>(bundle: &dyn Sources, path: &str, take: impl FnMut(T)) -> Result<(), String> {
+    let Some(table) = read_file(bundle, path)? else { return Ok(()) };
+    records::read(&table, take).map_err(|error| format!("{path}: {error}"))
 }

@@ -108,10 +108,12 @@ fn a_large_previous_plan_is_also_checked_for_moved_addresses() {
     assert!(aic(dir.path(), &["build"]).2.contains("this build changes the address of 7 hosts"));
 }
 
+const NOT_TEXT: &[u8] = b"\x00\xff\x81\x00\x00\x00\x9d\xfe\x00";
+
 #[test]
 fn an_unreadable_record_of_the_previous_addresses_is_not_checked() {
-    const NOT_TEXT: &[u8] = b"\x00\xff\x81\x00\x00\x00\x9d\xfe\x00";
     const NO_ADDRESS: &[u8] = b"device,interface,network,address\napp-01,eth0,lan,10.0.0\n";
+    const SHORT_ROW: &[u8] = b"device,interface,network,address\napp-01,eth0\n";
 
     // Each case is the part that is built, the damaged file, and its content unless it is deleted.
     let cases = [
@@ -120,6 +122,9 @@ fn an_unreadable_record_of_the_previous_addresses_is_not_checked() {
         ("plan.json", "plan.json", None),
         ("network", "network/addresses.csv", Some(NOT_TEXT)),
         ("network", "network/addresses.csv", Some(NO_ADDRESS)),
+        ("network", "network/addresses.csv", Some(SHORT_ROW)),
+        ("network", "network/addresses.csv", Some(b"".as_slice())),
+        ("network", "network/addresses.csv", Some(b"See the wiki.\n".as_slice())),
         ("network", "network/addresses.csv", None),
     ];
     for (part, file, content) in cases {
@@ -138,6 +143,29 @@ fn an_unreadable_record_of_the_previous_addresses_is_not_checked() {
         let warning = format!("the previous addresses were not checked: build/{file}: ");
         assert!(code == 0 && second.contains(&warning), "{file}, {content:?}: {second}");
     }
+}
+
+#[test]
+fn no_lock_is_made_from_a_damaged_bundle() {
+    let dir = directory(&[]);
+    write_files(dir.path(), &design("lab"));
+    assert_eq!(aic(dir.path(), &["build"]).0, 0);
+
+    for file in ["build/plan.json", "build/network/addresses.csv", "build/network/cables.csv"] {
+        let path = dir.path().join(file);
+        let intact = std::fs::read(&path).unwrap();
+
+        for content in [b"".as_slice(), b"See the wiki.\n", NOT_TEXT] {
+            std::fs::write(&path, content).unwrap();
+
+            let (code, _, error) = aic(dir.path(), &["lock"]);
+            assert!(code == 2 && error.contains(&format!("{file}: ")), "{content:?}: {error}");
+            assert!(!dir.path().join("cluster.lock").exists());
+        }
+        std::fs::write(&path, intact).unwrap();
+    }
+
+    assert_eq!(aic(dir.path(), &["lock"]).0, 0);
 }
 
 #[test]

@@ -7,6 +7,7 @@ use std::path::Path;
 use serde::Deserialize;
 
 use crate::base::names::{count_of, some_of};
+use crate::base::records;
 use crate::bundle::saved::SavedBundle;
 use crate::{Compilation, compare, disk};
 
@@ -103,12 +104,12 @@ fn from_table(bundle: &Path, c: &Compilation) -> Result<Addresses, String> {
         return Ok(addresses);
     };
 
-    for (host, text) in compare::addresses_on(&table, &c.design.networks[network].name) {
-        let Ok(address) = text.parse() else {
-            let path = bundle.join(compare::ADDRESSES);
-            return Err(format!("{}: `{text}` is not an IP address", path.display()));
-        };
-        addresses.insert(host, address);
-    }
+    let network = &c.design.networks[network].name;
+    let read = records::read(&table, |row: records::Address| {
+        if row.network == *network {
+            addresses.entry(row.device).or_insert(row.address);
+        }
+    });
+    read.map_err(|error| format!("{}: {error}", bundle.join(compare::ADDRESSES).display()))?;
     Ok(addresses)
 }

@@ -116,7 +116,7 @@ fn previous_addresses(old: &World, new: &World) -> BTreeMap<String, String> {
 }
 
 /// The address of each device on one network of an address table.
-pub fn addresses_on(table: &str, network: &str) -> BTreeMap<String, String> {
+fn addresses_on(table: &str, network: &str) -> BTreeMap<String, String> {
     let mut addresses = BTreeMap::new();
     for row in rows(table).filter(|row| row.network == network) {
         addresses.entry(row.device.to_owned()).or_insert_with(|| row.address.to_owned());
