@@ -263,7 +263,14 @@ impl<'a> Site<'a> {
         {
             return Ok(());
         }
-        let mut moved = moves(&read_bundle(c, dir)?, &planned_lock(c));
+        let previous = read_bundle(c, dir).map_err(|error| {
+            format!(
+                "the bundle was built with a lock file, but its assignments cannot be checked: \
+                {error}. Nothing was written. Restore the lock file from Git. If the cluster is \
+                not deployed, delete the bundle instead"
+            )
+        })?;
+        let mut moved = moves(&previous, &planned_lock(c));
         // A value that is in the lock file was changed on purpose, with `aic replan`.
         moved.retain(|change| {
             lock.get(&change.path).is_none_or(|device| match &change.value {
@@ -323,11 +330,16 @@ impl<'a> Site<'a> {
 
 /// Returns a warning if a build without a lock file changes assignments in the previous bundle.
 pub fn unlocked_moves_warning(dir: &Path, c: &Compilation) -> Option<String> {
-    let bundle = Disk { root: dir.to_owned() };
     if c.design.lock.exists || !is_bundle(dir) {
         return None;
     }
-    let moved = moves(&of_bundle(&c.design, &bundle).ok()?, &planned_lock(c));
+
+    let moved = match read_bundle(c, dir) {
+        Ok(previous) => moves(&previous, &planned_lock(c)),
+        Err(error) => {
+            return Some(format!("warning: the previous assignments were not checked: {error}"));
+        }
+    };
     (!moved.is_empty()).then(|| {
         format!(
             "this plan differs from the previous bundle in {}: {}. If that cluster is deployed, \

@@ -169,6 +169,29 @@ fn no_lock_is_made_from_a_damaged_bundle() {
 }
 
 #[test]
+fn a_build_says_that_a_damaged_table_was_not_checked() {
+    let dir = directory(&[]);
+    write_files(dir.path(), &design("lab"));
+    assert_eq!(aic(dir.path(), &["build"]).0, 0);
+    let table = dir.path().join("build/network/cables.csv");
+
+    std::fs::write(&table, "").unwrap();
+    let (code, _, warning) = aic(dir.path(), &["build"]);
+    let expected = "assignments were not checked: build/network/cables.csv: ";
+    assert!(code == 0 && warning.contains(expected), "{warning}");
+
+    // If the lock file is lost as well, nothing records the assignments of a deployed cluster.
+    assert_eq!(aic(dir.path(), &["lock"]).0, 0);
+    assert_eq!(aic(dir.path(), &["build"]).0, 0);
+    std::fs::write(&table, "").unwrap();
+    std::fs::remove_file(dir.path().join("cluster.lock")).unwrap();
+
+    let (code, _, error) = aic(dir.path(), &["build"]);
+    assert!(code == 2 && error.contains("assignments cannot be checked"), "{error}");
+    assert_eq!(std::fs::read(&table).unwrap(), b"");
+}
+
+#[test]
 fn a_partial_bundle_without_a_plan_is_checked_for_moved_addresses() {
     let dir = directory(&[]);
     write_files(dir.path(), &design("lab"));
