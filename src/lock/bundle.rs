@@ -232,7 +232,6 @@ fn pair_of(address: &str) -> Option<u32> {
     u32::from_str_radix(&address.strip_prefix("44:38:39:ff:")?.replace(':', ""), 16).ok()
 }
 
-/// Parses a JSON file in the bundle. A missing file yields the default value.
 /// Reads a file of the bundle. A partial bundle may lack it, but an unreadable file is an error.
 fn read_file(bundle: &dyn Sources, path: &str) -> Result<Option<String>, String> {
     match bundle.read(path) {
@@ -241,6 +240,7 @@ fn read_file(bundle: &dyn Sources, path: &str) -> Result<Option<String>, String>
     }
 }
 
+/// Parses a JSON file in the bundle. A missing file yields the default value.
 fn json<T: DeserializeOwned + Default>(bundle: &dyn Sources, path: &str) -> Result<T, String> {
     let Some(text) = read_file(bundle, path)? else { return Ok(T::default()) };
     serde_json::from_str(&text).map_err(|error| format!("{path}: {error}"))
