@@ -25,7 +25,7 @@ pub fn of_bundle(design: &Design, bundle: &dyn Sources) -> Result<Lock, String> 
     hosts.iter().chain(&appliances).for_each(|host| builder.host(host));
     rows(bundle, "network/cables.csv", |row| builder.cable(row))?;
     rows(bundle, "network/addresses.csv", |row| _ = builder.address(&row))?;
-    builder.configurations(bundle);
+    builder.configurations(bundle)?;
     let defaults = Defaults::of(defaults.unwrap_or(1)).filter(|_| !hosts.is_empty());
     Ok(Lock { defaults, ..Lock::of(builder.devices) })
 }
@@ -164,11 +164,11 @@ impl<'a> LockBuilder<'a> {
     }
 
     /// Reads the IDs that appear only in switch configurations.
-    fn configurations(&mut self, bundle: &dyn Sources) {
+    fn configurations(&mut self, bundle: &dyn Sources) -> Result<(), String> {
         let mut bonds = BTreeMap::new();
         for (path, device) in self.devices.iter_mut().filter(|(_, device)| device.is_switch()) {
             let name = device.name.clone().unwrap_or_default();
-            let ids = SwitchIds::read(bundle, &name).unwrap_or_default();
+            let ids = SwitchIds::read(bundle, &name)?;
             (device.system, device.pair) = (ids.asn, ids.pair);
             let fabric = path.rsplit_once('.').map_or("", |(fabric, _)| fabric).to_owned();
             bonds.insert(name, (fabric, ids.bonds));
@@ -179,6 +179,7 @@ impl<'a> LockBuilder<'a> {
                 Some((fabric.clone(), *bonds.get(&to.port)?))
             }));
         }
+        Ok(())
     }
 }
 
@@ -192,12 +193,18 @@ struct SwitchIds {
 }
 
 impl SwitchIds {
-    fn read(bundle: &dyn Sources, switch: &str) -> Option<Self> {
-        let read = |suffix: &str| bundle.read(&format!("network/switches/{switch}.{suffix}"));
-        match read("nvue.yaml") {
-            Some(text) => Some(Self::from_nvue(&text)),
-            None => Some(Self::from_sonic(&serde_json::from_str(&read("config_db.json")?).ok()?)),
+    /// A switch without a generated configuration has no IDs.
+    fn read(bundle: &dyn Sources, switch: &str) -> Result<Self, String> {
+        let nvue = format!("network/switches/{switch}.nvue.yaml");
+        if let Some(text) = read_file(bundle, &nvue)? {
+            if !text.lines().any(|line| line.starts_with("- set:")) {
+                return Err(format!("{nvue}: not an NVUE configuration, because `set` is missing"));
+            }
+            return Ok(Self::from_nvue(&text));
         }
+
+        let tables = json(bundle, &format!("network/switches/{switch}.config_db.json"))?;
+        Ok(Self::from_sonic(&tables))
     }
 
     /// Scans lines instead of parsing YAML: aic generated the file, and there can be thousands.

@@ -169,6 +169,25 @@ fn no_lock_is_made_from_a_damaged_bundle() {
 }
 
 #[test]
+fn no_lock_is_made_from_a_damaged_switch_configuration() {
+    let dir = directory(&[]);
+    for file in ["cluster.aic", "hardware.aic"] {
+        std::fs::copy(format!("examples/atlas/{file}"), dir.path().join(file)).unwrap();
+    }
+    assert_eq!(aic(dir.path(), &["build"]).0, 0);
+
+    // The leaf pair's ID is recorded only here.
+    let file = "build/network/switches/data-leaf-0.nvue.yaml";
+    for content in [b"".as_slice(), b"See the wiki.\n", NOT_TEXT] {
+        std::fs::write(dir.path().join(file), content).unwrap();
+
+        let (code, _, error) = aic(dir.path(), &["lock"]);
+        assert!(code == 2 && error.contains(&format!("{file}: ")), "{content:?}: {error}");
+        assert!(!dir.path().join("cluster.lock").exists());
+    }
+}
+
+#[test]
 fn a_build_says_that_a_damaged_table_was_not_checked() {
     let dir = directory(&[]);
     write_files(dir.path(), &design("lab"));
