@@ -57,10 +57,10 @@ struct Map {
 }
 
 #[derive(Default, Deserialize)]
-#[serde(default)]
 struct Plan {
     defaults: Option<u8>,
     hosts: Vec<Host>,
+    #[serde(default)]
     appliances: Vec<Host>,
 }
 

@@ -155,7 +155,7 @@ fn no_lock_is_made_from_a_damaged_bundle() {
         let path = dir.path().join(file);
         let intact = std::fs::read(&path).unwrap();
 
-        for content in [b"".as_slice(), b"See the wiki.\n", NOT_TEXT] {
+        for content in [b"".as_slice(), b"See the wiki.\n", b"{}\n", b"[]\n", NOT_TEXT] {
             std::fs::write(&path, content).unwrap();
 
             let (code, _, error) = aic(dir.path(), &["lock"]);
