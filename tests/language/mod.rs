@@ -6,4 +6,5 @@ pub mod format;
 pub mod fuzz;
 pub mod grammar;
 pub mod library;
+mod mistakes;
 pub mod policies;
