@@ -280,3 +280,19 @@ fn experts_are_divided_in_a_way_that_the_engine_accepts() {
         assert!(arguments.contains(option) && arguments.contains("size=8"), "{arguments}");
     }
 }
+
+#[test]
+fn context_parallelism_needs_a_command_of_its_own() {
+    let is_rejected = |fields: &str| {
+        let project =
+            servers("l40s", &format!("workload chat : inference {{ gpus = 2, {fields} }}"));
+        let disk = aic::disk::Disk { root: project.path("") };
+        let c = aic::compile(&disk, "cluster.aic", Default::default());
+        c.diagnostics.iter().any(|own| own.code == "AIC1022" && own.message.contains("context"))
+    };
+    let own_image = "image = \"example.com/chat:1\", cpu = 4, memory = 16GiB";
+
+    assert!(is_rejected("model = qwen3_0_6b, parallel { context = 2 }"));
+    assert!(!is_rejected("model = qwen3_0_6b, parallel { tensor = 2 }"));
+    assert!(!is_rejected(&format!("{own_image}, parallel {{ context = 2 }}")));
+}

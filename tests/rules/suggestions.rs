@@ -164,3 +164,20 @@ fn the_allocator_skips_the_bmc_addresses_on_the_hosts_network() {
     let both = with_edits(&files, &[("[all]", "[all, all.management]")]);
     assert!(find(&both, "AIC0202").help.unwrap().contains("second fabric"));
 }
+
+#[test]
+fn an_edit_imports_the_product_that_it_names() {
+    let text = "use std.{dgx_h100, qm8700}
+        cluster c { kubernetes = \"1.36\" }
+        host h[128] : dgx_h100
+        fabric f : infiniband { attach = h.rail, topology : leaf_spine, leaf = qm8700 }
+        fabric g : infiniband { attach = h.storage.port[0], topology : leaf_spine, leaf = qm8700 }";
+    let files = StringMap::from([("cluster.aic".into(), text.into())]);
+
+    let found = find(&files, "AIC0504");
+    let faster_leaf = found.fixes.iter().find(|fix| fix.title.contains("leaf = qm9700")).unwrap();
+    let fixed = apply(&files, &compile(&files), faster_leaf);
+
+    assert!(fixed["cluster.aic"].starts_with("use std.{qm9700, dgx_h100, qm8700}"), "{fixed:?}");
+    assert_eq!(reported(&compile(&fixed)), [""; 0]);
+}

@@ -120,3 +120,14 @@ fn each_infiniband_subnet_has_roots_and_a_manager() {
             .contains("\n7,")
     );
 }
+
+#[test]
+fn the_roots_of_a_dragonfly_are_the_spines_of_one_group() {
+    let bundle = build_bundle(&compile("ib-dragonfly", &[]));
+
+    // The 16 spines are in four groups.
+    assert_eq!(
+        Vec::from_iter(bundle["network/switches/compute-roots.txt"].lines()),
+        ["compute-spine-0", "compute-spine-1", "compute-spine-2", "compute-spine-3"]
+    );
+}
