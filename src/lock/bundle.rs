@@ -18,15 +18,19 @@ use crate::topology::{Tier, Topology, racks};
 /// Builds a lock from a bundle. Skips hosts whose names cannot be mapped to a design path.
 ///
 /// # Errors
-/// Fails if a bundle file cannot be parsed.
+/// Fails if a bundle file cannot be parsed, or is from a later release.
 pub fn of_bundle(design: &Design, bundle: &dyn Sources) -> Result<Lock, String> {
     let mut builder = LockBuilder::new(design, json::<Map>(bundle, "aic.map.json")?.renamed);
-    let Plan { hosts, appliances, defaults } = json(bundle, "plan.json")?;
+    let plan: Plan = json(bundle, "plan.json")?;
+    let defaults = plan.generation()?;
+
+    let Plan { hosts, appliances, .. } = plan;
     hosts.iter().chain(&appliances).for_each(|host| builder.host(host));
     rows(bundle, "network/cables.csv", |row| builder.cable(row))?;
     rows(bundle, "network/addresses.csv", |row| _ = builder.address(&row))?;
     builder.configurations(bundle)?;
-    let defaults = Defaults::of(defaults.unwrap_or(1)).filter(|_| !hosts.is_empty());
+
+    let defaults = (!hosts.is_empty()).then_some(defaults);
     Ok(Lock { defaults, ..Lock::of(builder.devices) })
 }
 
@@ -56,12 +60,36 @@ struct Map {
     renamed: BTreeMap<String, String>,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Deserialize)]
 struct Plan {
+    format: u32,
     defaults: Option<u8>,
     hosts: Vec<Host>,
     #[serde(default)]
     appliances: Vec<Host>,
+}
+
+/// The plan of a directory that has no bundle yet.
+impl Default for Plan {
+    fn default() -> Self {
+        Self { format: Self::FORMAT, defaults: None, hosts: Vec::new(), appliances: Vec::new() }
+    }
+}
+
+impl Plan {
+    const FORMAT: u32 = 1;
+
+    /// The generation of defaults. Fails for a plan that only a later release understands.
+    fn generation(&self) -> Result<Defaults, String> {
+        let unknown = |what| format!("plan.json: this version of aic does not know {what}");
+        if self.format != Self::FORMAT {
+            return Err(unknown(format!("format {}", self.format)));
+        }
+
+        // The first generation is not recorded.
+        let number = self.defaults.unwrap_or(1);
+        Defaults::of(number).ok_or_else(|| unknown(format!("defaults generation {number}")))
+    }
 }
 
 #[derive(Deserialize)]

@@ -169,6 +169,25 @@ fn no_lock_is_made_from_a_damaged_bundle() {
 }
 
 #[test]
+fn no_lock_is_made_from_the_plan_of_a_later_release() {
+    let dir = directory(&[]);
+    write_files(dir.path(), &design("lab"));
+    assert_eq!(aic(dir.path(), &["build"]).0, 0);
+    let path = dir.path().join("build/plan.json");
+    let intact: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+
+    for (field, expected) in [("format", "format 99"), ("defaults", "defaults generation 99")] {
+        let mut plan = intact.clone();
+        plan[field] = 99.into();
+        std::fs::write(&path, plan.to_string()).unwrap();
+
+        let (code, _, error) = aic(dir.path(), &["lock"]);
+        assert!(code == 2 && error.contains(&format!("does not know {expected}")), "{error}");
+        assert!(!dir.path().join("cluster.lock").exists());
+    }
+}
+
+#[test]
 fn no_lock_is_made_from_a_damaged_switch_configuration() {
     let dir = directory(&[]);
     for file in ["cluster.aic", "hardware.aic"] {
