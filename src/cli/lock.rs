@@ -17,7 +17,7 @@ use crate::design::{Lock, Remedy};
 use crate::lock::Value;
 use crate::lock::{
     Price, is_recorded, merged, moves, of_bundle, planned, pruned, read_backwards, without_gone,
-    write,
+    without_gone_networks, write,
 };
 use crate::project::{Disk, Target, targets};
 use crate::{Compilation, disk, lower, rules};
@@ -181,7 +181,7 @@ fn read_bundle(c: &Compilation, folder: &Path) -> Result<Lock, String> {
 /// Removes stale entries before planning, because they can exhaust a network or leaf switch.
 fn prune(site: &Site, c: &Compilation) -> Result<Lock, String> {
     site.must_exist(c)?;
-    let lock = without_gone(&c.design, &c.topology);
+    let lock = without_gone_networks(&c.design, &without_gone(&c.design, &c.topology));
     let after = site.with_lock(&lock)?;
     let now = planned_lock(&after);
     Ok(if after.has_errors() { lock } else { merged(&pruned(&lock, &now), &now) })

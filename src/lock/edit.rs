@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Move, Value, clashes, gone, merged};
-use crate::design::{Design, Lock, LockedDevice};
+use crate::design::{Design, Lock, LockedDevice, Network};
 use crate::topology::Topology;
 
 /// Whether `device` is at or below `path`. A path without indexes, such as `train.h100`, matches
@@ -101,6 +101,16 @@ pub fn without_gone(design: &Design, topology: &Topology) -> Lock {
     let mut lock = Lock::clone(&design.lock);
     gone(design, topology).into_iter().for_each(|path| _ = lock.things.remove(path));
     lock
+}
+
+/// Copies a lock without the addresses on networks that were removed from the design.
+pub(crate) fn without_gone_networks(design: &Design, lock: &Lock) -> Lock {
+    let declared = BTreeSet::from_iter(design.networks.iter().map(Network::written_name));
+    lock.with(lock.things.iter().map(|(path, device)| {
+        let mut device = LockedDevice::clone(device);
+        device.addresses.retain(|key, _| declared.contains(LockedDevice::network(key)));
+        (path.clone(), device)
+    }))
 }
 
 /// Copies a lock without the addresses and cables that are not in the plan.

@@ -702,3 +702,26 @@ fn lock_command_repairs_damaged_lock() {
         (0, 0)
     );
 }
+
+#[test]
+fn pruning_accepts_the_addresses_of_a_network_that_replaces_another() {
+    let design = |network: &str| {
+        format!(
+            "use std\ncluster lab {{ kubernetes = \"1.36\", distribution = k3s }}\n\
+            host ws[2] : workstation\nfabric lan : ethernet {{ attach = all, existing = true }}\n\
+            network {network}\n"
+        )
+    };
+    let old = design("office { cidr = 192.168.1.0/24 }");
+    let dir = crate::common::directory(&[("cluster.aic", &old)]);
+    assert_eq!(aic(dir.path(), &["lock"]).0, 0);
+
+    std::fs::write(dir.path().join("cluster.aic"), design("site { cidr = 10.1.0.0/24 }")).unwrap();
+    let (code, _, error) = aic(dir.path(), &["check"]);
+    assert!(code == 1 && error.contains("--prune"), "{error}");
+
+    assert_eq!(aic(dir.path(), &["lock", "--prune"]).0, 0);
+    let lock = std::fs::read_to_string(dir.path().join("cluster.lock")).unwrap();
+    assert!(lock.contains("ip.site=10.1.0.") && !lock.contains("office"), "{lock}");
+    assert_eq!(aic(dir.path(), &["check"]).0, 0);
+}
