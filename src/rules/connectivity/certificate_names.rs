@@ -81,6 +81,9 @@ fn check_acme(
         ))
         .at(gateway.at.field("certificate.names"), "here")
         .why("the ACME server must resolve each name in DNS and connect to it")
-        .help("use public DNS names without wildcards, or use `certificate : ca { … }`"),
+        .help(match certificate.issuer.is_public() {
+            true => "use public DNS names without wildcards, or use `certificate : ca { … }`",
+            false => "use DNS names without wildcards, or use `certificate : ca { … }`",
+        }),
     )
 }

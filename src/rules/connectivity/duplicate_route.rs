@@ -31,7 +31,7 @@ fn duplicate_route(first: &Route, route: &Route) -> Option<Diagnostic> {
         ))
         .at(route.at(field), "used again here")
         .at(first.at(field), "first used here")
-        .why("one port receives all requests, depending on which route was applied first")
+        .why("only one of the two ports receives the requests")
         .help(help),
     )
 }

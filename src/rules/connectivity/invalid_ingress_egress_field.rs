@@ -84,8 +84,9 @@ fn check_egress(cx: &Context, report: &mut Report) {
             "use a name such as `\"hub.example.com\"` or `\"*.example.com\"`; put IP addresses in \
             `networks`",
         );
+        let kind = if source.workload.is_some() { "workload" } else { "queue" };
         INVALID_EGRESS_NAME.report_first(
-            source.name,
+            &format!("{kind} `{}`", source.name),
             |field| source.at.field(field),
             &[case],
             report,
@@ -305,7 +306,7 @@ fn conflict_cases(
             is_set("from") && port.from.is_empty(),
             "from",
             "has an empty `from`, which blocks all clients",
-            "add a source range, or remove `expose`",
+            "add a source range, or remove both `from` and `expose`",
         ),
     ]
 }

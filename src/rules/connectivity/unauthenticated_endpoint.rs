@@ -97,7 +97,10 @@ fn help(route: &Route, auth: Auth) -> String {
     if let Some(controller) = controller_for(route, auth) {
         help += &format!(" and give the gateway `controller = {controller}`");
     }
-    help += ", or set `auth = own` if the application authenticates users";
+    help += match route.port.auth {
+        Auth::Own => ", or let the application require its token",
+        _ => ", or set `auth = own` if the application authenticates users",
+    };
 
     if gateway.certificate.is_none() && !gateway.controller.is_sites() {
         help += "; to protect the credentials, also give the gateway a `certificate` and \

@@ -126,7 +126,7 @@ fn controller_cases(cluster: &Cluster, gateway: &Gateway) -> [Case; 7] {
             controller == Traefik && !cluster.distribution.has(Capability::Traefik),
             "controller",
             "uses the Traefik included in k3s, but the distribution is not k3s",
-            "set `controller = ingress` to use an existing ingress controller",
+            "set `controller = ingress` and `namespace` to use an existing ingress controller",
         ),
         (
             !controller.is_sites() && cluster.distribution.is_platform(),

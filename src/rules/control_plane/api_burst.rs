@@ -1,4 +1,4 @@
-use crate::base::names::grouped;
+use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Severity};
 use crate::design::{ControlPlane, Host};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Need, Rule, cores};
@@ -100,7 +100,7 @@ fn check_burst(plane: &ControlPlane, host: &Host, burst: i64) -> Option<Diagnost
     let gigabytes = i128::from(needed) * 15 / 4;
     let memory = host.system.memory.filter(|memory| memory.whole() < gigabytes * 1_000_000_000);
     let has = match memory {
-        _ if (1..needed).contains(&cores(host)) => format!("{} cores", cores(host)),
+        _ if (1..needed).contains(&cores(host)) => count_of(cores(host) as usize, "core"),
         memory => memory?.to_string(),
     };
     let message = format!(
@@ -147,7 +147,7 @@ fn binding_step(burst: i64) -> String {
 
 fn requests_step(servers: usize) -> String {
     let all = grouped(servers as i128 * 600);
-    format!("{servers} API servers × 600 concurrent requests = {all}")
+    format!("{} × 600 concurrent requests = {all}", count_of(servers, "API server"))
 }
 
 fn too_few_cores(plane: &ControlPlane, host: &Host, nodes: usize) -> Diagnostic {

@@ -133,7 +133,7 @@ impl<'a> Etcd<'a> {
         ))
         .at(
             self.control_plane.at.field("etcd.quota"),
-            "defragmentation needs twice this much disk space",
+            "defragmentation needs twice this much disk space, besides the log",
         )
         .help("use a larger disk, or reduce `quota`")
     }

@@ -1,3 +1,4 @@
+use super::shared_control_plane::SMALL_CLUSTER_HOSTS;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Controller, HostId, Pool, PoolRole, Workload};
 use crate::manifests::kinds;
@@ -77,7 +78,13 @@ fn check_idle_hosts(cx: &Context) -> Option<Diagnostic> {
         RULE.diagnostic_since("0.4.0", plane.at.field("hosts"), message)
             .with_severity(Severity::Advice)
             .why("draining a GPU node then also interrupts the queues, the gateway or monitoring")
-            .help("declare a pool without GPUs, with these hosts or with other CPU hosts")
+            .help(match cx.design.hosts.len() <= SMALL_CLUSTER_HOSTS {
+                true => "declare a pool without GPUs, with these hosts or with other CPU hosts",
+                false => {
+                    "add a pool of CPU hosts, because a cluster of this size needs dedicated \
+                    control plane hosts"
+                }
+            })
     })
 }
 

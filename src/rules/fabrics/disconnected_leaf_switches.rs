@@ -31,7 +31,7 @@ fn islands(fabric: &Fabric, leaves: i64) -> Diagnostic {
     ))
     .at(
         fabric.at.field("topology"),
-        format!("the hosts fill {leaves} leaves, and there is no spine"),
+        format!("the hosts are on {leaves} leaves, and there is no spine"),
     )
     .help(connect_help(fabric.topology.word()))
 }

@@ -140,7 +140,7 @@ fn invalid_pkey(at: Span, key: i64) -> Diagnostic {
         "partition key {key} is outside the range 1 to 32766 (32767 is the default partition)"
     ))
     .at(at, "here")
-    .help("use only the lower 15 bits, for example 18 for 0x8012")
+    .help("choose a key in this range, without the membership bit: for example, 18 for 0x8012")
 }
 
 fn key_without_infiniband(cx: &Context, id: FabricId, fabric: &Fabric) -> Option<Diagnostic> {

@@ -39,6 +39,9 @@ fn to_diagnostic(fabric: &Fabric, error: &Fault) -> Option<Diagnostic> {
         }
         Fault::UpperPorts(tier, needed, have) => tier_lacks_ports(fabric, tier, needed, have),
         Fault::TooManyLeaves(leaves, radix) => many_leaves(fabric, leaves, radix),
+        Fault::Pod(leaves, max, rails) if (1..=max).contains(&leaves) => {
+            pod_splits_unit(fabric, leaves, rails)
+        }
         Fault::Pod(leaves, max, unit) => pod_too_large(fabric, leaves, max, unit),
         Fault::Groups { groups, leaves: 0, .. } => few_groups(fabric, groups),
         Fault::Groups { groups, leaves, most: max } => large_groups(fabric, groups, leaves, max),
@@ -134,6 +137,17 @@ fn many_leaves(fabric: &Fabric, leaves: i64, radix: i64) -> Diagnostic {
     .at(fabric.at.field("spine"), format!("{radix} ports"))
     .why("each leaf needs the same number of links to every spine")
     .help("use `topology : fat_tree { tiers = 3, … }`, or use switches with more ports")
+}
+
+fn pod_splits_unit(fabric: &Fabric, leaves: i64, rails: i64) -> Diagnostic {
+    RULE.diagnostic(format!(
+        "fabric `{}` has {leaves} leaves per fat-tree pod, which is not a multiple of its {rails} \
+        rails",
+        fabric.name
+    ))
+    .at(fabric.at.field("topology.pod"), "set here")
+    .why("each unit of hosts has one leaf per rail, and must be in one pod")
+    .suggest(fabric.at.edit("topology.pod", (leaves / rails).max(1) * rails))
 }
 
 fn pod_too_large(fabric: &Fabric, leaves: i64, max: i64, unit: i64) -> Diagnostic {

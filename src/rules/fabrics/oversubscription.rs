@@ -1,6 +1,6 @@
 use crate::base::sheet::Cell;
 use crate::base::{Diagnostic, Dimension, Quantity, Report, Severity};
-use crate::design::{Fabric, FabricId};
+use crate::design::{Fabric, FabricId, ShapeWord};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
 
 pub static RULE: Rule = Rule {
@@ -51,5 +51,8 @@ fn ratio_exceeded(fabric: &Fabric, real: Quantity) -> Diagnostic {
     .at(fabric.at.field("oversubscription"), "limit set here")
     .at(fabric.at.field("topology"), "switch counts set here")
     .why("the slowest hop limits the bandwidth of collective operations")
-    .help("add spines, or remove the switch counts so that `aic` calculates them")
+    .help(match fabric.topology.word() {
+        ShapeWord::LeafOnly => "increase `inter_leaf`, or remove it so that `aic` calculates it",
+        _ => "add spines, or remove the switch counts so that `aic` calculates them",
+    })
 }

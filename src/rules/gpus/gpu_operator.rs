@@ -38,7 +38,7 @@ fn no_operator(pool: &Pool, model: &str, vendor: &str) -> Diagnostic {
     RULE.diagnostic(format!("`aic` has no GPU operator for vendor `{vendor}`"))
         .at(pool.at.field("gpu"), format!("`{model}` has vendor `{vendor}`"))
         .why("no driver or device plugin would be installed on the pool's nodes")
-        .help("set `vendor` to `\"nvidia\"`, `\"amd\"` or `\"intel\"` in the GPU declaration")
+        .help("set `vendor` to `nvidia`, `amd` or `intel` in the GPU declaration")
 }
 
 fn no_driver(cx: &Context, pool: &Pool, gpu: &PoolGpu) -> Option<Diagnostic> {

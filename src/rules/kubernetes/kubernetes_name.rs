@@ -87,15 +87,16 @@ fn workload_names(design: &Design) -> impl Iterator<Item = Name<'_>> {
 }
 
 fn check_name((kind, name, at, suffix): Name) -> Option<Diagnostic> {
-    let reason = dns_label_fault(name, 63 - suffix.len())?;
+    let limit = 63 - suffix.len();
+    let reason = dns_label_fault(name, limit)?;
     let diagnostic =
         RULE.diagnostic(format!("{kind} name `{name}` is not valid in Kubernetes: {reason}"));
     let at = at.field(if kind == "host" { "hostname" } else { "namespace_" });
-    Some(
-        diagnostic
-            .at(at, "here")
-            .help("use only lowercase letters, digits and `_` (which becomes `-`)"),
-    )
+    let help = match name.len() > limit {
+        true => "use a shorter name",
+        false => "use only lowercase letters, digits and `_` (which becomes `-`)",
+    };
+    Some(diagnostic.at(at, "here").help(help))
 }
 
 /// The limits of the JobSet 0.12 webhook, which depend on the pod count, and of KubeRay 1.7.

@@ -202,6 +202,7 @@ fn memory_locking(cx: &Context, setting: Span) -> Option<Diagnostic> {
         .with_severity(Severity::Advice)
         .at(setting, "set here")
         .at(pool.at.field("rdma"), "RDMA pins memory")
+        .help("keep pods that must not lock memory in namespaces that do not use this pool")
         .note(
             "their label is `privileged`, and the admission policy `aic-tenants` enforces the \
         rest of the level",

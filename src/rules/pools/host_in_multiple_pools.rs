@@ -43,6 +43,9 @@ fn members(cx: &Context) -> impl Iterator<Item = (HostId, PoolId)> {
 }
 
 fn diagnostic(host: &Host, first: &Pool, second: &Pool, others: usize) -> Diagnostic {
+    // Pools are sorted by name, but the labels follow the source.
+    let (first, second) =
+        if first.at.head < second.at.head { (first, second) } else { (second, first) };
     let (host, a, b) = (&host.name, &first.name, &second.name);
     let diagnostic = RULE
         .diagnostic(format!("host `{host}` is in both pool `{a}` and pool `{b}`"))

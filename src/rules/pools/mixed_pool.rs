@@ -75,7 +75,7 @@ fn diagnostic(pool: &Pool, first: &Host, other: &Host) -> Diagnostic {
         .at(pool.at.field("hosts"), "selects both hosts")
         .at(other.at.head, gpus(&other.system))
         .at(first.at.head, gpus(&first.system))
-        .why("the same label, MIG layout and quota would apply to two GPU types")
+        .why("the same label, MIG layout and quota would apply to hosts with different GPUs")
 }
 
 fn with_help(diagnostic: Diagnostic, pool: &Pool, can_mix: bool) -> Diagnostic {

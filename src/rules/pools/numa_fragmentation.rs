@@ -170,7 +170,7 @@ impl NumaNodes<'_> {
     fn diagnostic(&self, small: &PodSize, large: &PodSize) -> Diagnostic {
         let takes = |size: &PodSize| format!("`{}` requests {}", size.name, size.amount);
         RULE.diagnostic(self.message(small, large))
-            .at(self.pool.at.field("numa.policy"), "requires a single NUMA node")
+            .at(self.pool.at.field("numa.policy"), "aligns each pod with NUMA nodes")
             .at(large.at, takes(large))
             .at(small.at, takes(small))
             .why(

@@ -79,11 +79,11 @@ fn lenders<'a>(cx: &Context<'a>, id: QueueId, queue: &Queue) -> Vec<&'a Queue> {
 
 fn too_little(queue: &Queue, lenders: &[&Queue], lent: i64) -> Diagnostic {
     let diagnostic = RULE.diagnostic(format!(
-        "queue `{}` borrows up to {} GPUs, but its cohort lends {lent}",
+        "queue `{}` borrows up to {} GPUs, but its cohort lends {lent} in its pools",
         queue.name, queue.borrow
     ));
     at_lenders(diagnostic.at(queue.at.field("borrow"), "borrowed here"), lenders)
-        .help(format!("set `borrow = {lent}`, or increase `lend` on another queue"))
+        .help(format!("set `borrow = {lent}`, or increase `lend` on another queue of its pools"))
 }
 
 fn at_lenders(diagnostic: Diagnostic, lenders: &[&Queue]) -> Diagnostic {

@@ -58,7 +58,9 @@ fn diagnostic(host: &Host, rack: &Rack, lost: i64, spare: i64) -> Diagnostic {
                 .noting("with each host's power supplies spread across all feeds"),
         )
     } else {
-        diagnostic
-            .help("install a transfer switch, because the host needs all of its power supplies")
+        diagnostic.help(
+            "use larger power supplies; if the rack has a transfer switch, add \
+            `@allow(AIC0409, \"why\")` instead",
+        )
     }
 }

@@ -39,10 +39,13 @@ fn diagnostic(rack: &Rack, supply: &Supply, load: &Load) -> Diagnostic {
     RULE.diagnostic(format!("rack `{}` draws {qualifier}{power}, but {remaining}", rack.name))
         .at(rack.at.field("supply"), describe_feed(supply))
         .at(rack.at.head, describe_load(load))
-        .why(
-            "the remaining feed carries the whole load, so its breaker trips and the rack loses \
-            power",
-        )
+        .why(match rack.feeds {
+            1 => "the breaker of the feed trips, and the rack loses power",
+            _ => {
+                "the remaining feed carries the whole load, so its breaker trips and the rack \
+                loses power"
+            }
+        })
 }
 
 fn with_amps_fix(diagnostic: Diagnostic, rack: &Rack, needed: f64) -> Diagnostic {

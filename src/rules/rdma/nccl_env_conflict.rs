@@ -36,8 +36,11 @@ fn conflict_reason(
         "NCCL_NET" if value.eq_ignore_ascii_case("socket") => {
             Some("this forces NCCL to use TCP, so the fabric stays idle")
         }
-        "NCCL_P2P_DISABLE" | "NCCL_SHM_DISABLE" if on(value) => {
-            Some("GPUs in the same host communicate over the network instead of NVLink")
+        "NCCL_P2P_DISABLE" if on(value) => {
+            Some("GPUs in the same host communicate through host memory instead of NVLink or PCIe")
+        }
+        "NCCL_SHM_DISABLE" if on(value) => {
+            Some("GPUs in the same host use the network if they have no peer-to-peer access")
         }
         "NCCL_CROSS_NIC" if rail_only && value != "0" => Some(
             "the rails of this fabric are not interconnected, so cross-rail connections time out \

@@ -36,7 +36,11 @@ fn is_training_fabric(fabric: &Fabric, pool: &Pool) -> bool {
 }
 
 fn diagnostic(workload: &Workload, part: &Workload, pool: &Pool, fabric: &Fabric) -> Diagnostic {
-    let verb = if workload.is_training() { "trains" } else { "serves" };
+    let verb = match workload.inference() {
+        Some(_) => "serves",
+        None if workload.is_training() => "trains",
+        None => "runs",
+    };
     let diagnostic = RULE.diagnostic(format!(
         "workload `{}` {verb} on {} hosts without RDMA, although fabric `{}` connects them",
         part.name, part.nodes, fabric.name

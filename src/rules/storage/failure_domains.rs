@@ -1,5 +1,6 @@
 use super::redundancy_span;
 use crate::base::Span;
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::FailureDomain;
 use crate::design::{Ceph, Storage, StoragePart};
@@ -50,7 +51,7 @@ fn check_part(cx: &Context, storage: &Storage, part: &StoragePart) -> [Option<Di
 fn redundancy(part: &StoragePart) -> String {
     match part.erasure {
         Some((data, parity)) => format!("{data} + {parity} chunks"),
-        None => format!("{} replicas", part.replicas),
+        None => count_of(part.replicas as usize, "replica"),
     }
 }
 

@@ -1,4 +1,5 @@
 use super::{checkpoints, gbs, seconds, storage_of};
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Quantity, Rational, Severity};
 use crate::design::{Checkpoint, Storage, Workload};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
@@ -44,7 +45,8 @@ impl Restore<'_> {
             Calculation::new(format!("restore of workload `{}`", self.workload.name));
         calculation.steps.extend(limit.map(|Limit { stage, rate, .. }| {
             let (time, rate) = (seconds(bytes.value / rate), gbs(rate));
-            format!("{readers} readers × {size} = {bytes}, which take {time} at {rate} ({stage})")
+            let readers = count_of(*readers as usize, "reader");
+            format!("{readers} × {size} = {bytes}, which take {time} at {rate} ({stage})")
         }));
         calculation.fault = match limit {
             Some(limit) if bytes.value / limit.rate > self.bound.value => {

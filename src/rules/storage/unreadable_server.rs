@@ -22,6 +22,6 @@ fn check(cx: &Context, report: &mut Report) {
 
         let message = format!("not checked whether the hosts reach storage `{}`", storage.name);
         let diagnostic = RULE.diagnostic(message).at(at, "has no valid host name, address or port");
-        report.push(diagnostic.help("correct the server; put an IPv6 address in brackets"));
+        report.push(diagnostic.help("correct the address; put an IPv6 address in brackets"));
     }
 }

@@ -67,6 +67,7 @@ fn exceeds_quota(cx: &Context, request: &Request, quota: &Quota, short: &Shortfa
     let is_batch = matches!(workload.kind, WorkloadKind::Batch { .. });
     let (field, noun) = match shape.controller {
         Controller::StatefulSet => ("replicas", "pods"),
+        _ if is_batch && request.at_least.is_some() => ("at_least", "pods"),
         _ if is_batch => ("parallelism", "pods"),
         _ => ("nodes", "nodes"),
     };
@@ -112,7 +113,7 @@ fn exceeds_quota(cx: &Context, request: &Request, quota: &Quota, short: &Shortfa
     let diagnostic = diagnostic.why("the workload is never admitted").help(help);
     match field {
         "nodes" if exceeds_gpus => diagnostic,
-        "parallelism" if exceeds_gpus => diagnostic.since("0.2.0"),
+        "parallelism" | "at_least" if exceeds_gpus => diagnostic.since("0.2.0"),
         _ => diagnostic.since("0.4.0"),
     }
 }

@@ -23,6 +23,9 @@ pub static RULE: Rule = Rule {
     ..rule!("model-does-not-fit")
 };
 
+/// The help for a server that was not checked.
+const TRY_IT: &str = "start the server once to see whether the model fits";
+
 fn calculate(cx: &Context) -> Vec<Calculation> {
     if cx.design.models.is_empty() {
         return Vec::new();
@@ -41,7 +44,8 @@ fn calculate(cx: &Context) -> Vec<Calculation> {
                     let message =
                         format!("the memory use of {} was not checked: {reason}", program.name);
                     let advice = RULE.diagnostic(message).with_severity(Severity::Advice);
-                    calculation.fault = Some(advice.at(program.image.1, "this server"));
+                    calculation.fault =
+                        Some(advice.at(program.image.1, "this server").help(TRY_IT));
                 }
             }
             Some(calculation)
@@ -165,6 +169,7 @@ fn check_weights(
         }
         RULE.diagnostic(format!("the KV cache of {} was not checked: {reason}", program.name))
             .with_severity(Severity::Advice)
+            .help(TRY_IT)
     };
     calculation.fault = Some(diagnostic.at(program.image.1, "this server"));
     Ok(())

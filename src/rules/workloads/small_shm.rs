@@ -53,6 +53,18 @@ fn check_workload(workload: &Workload) -> Option<Diagnostic> {
 }
 
 fn too_small(workload: &Workload, shm: Quantity, at: Span, gpus: i64) -> Diagnostic {
+    // /dev/shm counts towards the memory limit.
+    let usual = Quantity::gibibytes(16 << 30);
+    let has_limit = workload.memory.whole() > 0;
+    let size = match half_of_memory(workload) {
+        half if has_limit && (MIN_SHM_BYTES..usual.whole()).contains(&half.whole()) => half,
+        _ => usual,
+    };
+    let setting = workload.at.by_syntax(
+        format!("`shm = {size}`, or remove `shm`"),
+        format!("`sizeLimit: {}`", workload.at.size(size)),
+    );
+
     RULE.diagnostic(format!("{} has only {shm} of /dev/shm for {gpus} GPUs", workload.subject()))
         .at(at, "here")
         .at(workload.at.field("gpus"), format!("{gpus} GPUs exchange data through /dev/shm"))
@@ -60,16 +72,21 @@ fn too_small(workload: &Workload, shm: Quantity, at: Span, gpus: i64) -> Diagnos
             "NCCL fails with \"error while creating shared memory segment\", and data loaders fail \
             with a bus error",
         )
-        .help(workload.at.by_syntax("set `shm = 16GiB`, or remove `shm`", "set `sizeLimit: 16Gi`"))
-        .repair(workload.at.set("shm="), "16GiB")
+        .help(format!("set {setting}"))
+        .repair(workload.at.set("shm="), size.to_string())
+}
+
+fn half_of_memory(workload: &Workload) -> Quantity {
+    let half = workload.memory.whole() / 2;
+    match half >> 30 {
+        0 => Quantity::bytes(half >> 20 << 20),
+        gibibytes => Quantity::gibibytes(gibibytes << 30),
+    }
 }
 
 fn too_large(workload: &Workload, shm: Quantity, at: Span) -> Diagnostic {
     let (name, memory) = (workload.subject(), workload.memory);
-    let half = match (memory.whole() / 2) >> 30 {
-        0 => Quantity::bytes((memory.whole() / 2) >> 20 << 20),
-        gibibytes => Quantity::gibibytes(gibibytes << 30),
-    };
+    let half = half_of_memory(workload);
     RULE.diagnostic(format!("{name} can use {shm} of /dev/shm, but its memory limit is {memory}"))
         .at(at, "stored in memory")
         .at(workload.at.field("memory"), "this limit includes /dev/shm")

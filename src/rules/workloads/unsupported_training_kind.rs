@@ -46,8 +46,13 @@ fn diagnostic(workload: &Workload, message: String) -> Diagnostic {
 }
 
 fn check_volcano(cluster: &Cluster, workload: &Workload) -> Option<Diagnostic> {
-    let uses_volcano = cluster.scheduler == Scheduler::Volcano && workload.queue.is_some();
-    (!uses_volcano).then(|| unscheduled(cluster, workload))
+    if cluster.scheduler != Scheduler::Volcano {
+        return Some(unscheduled(cluster, workload));
+    }
+    workload.queue.is_none().then(|| {
+        let message = format!("workload `{}` is a Volcano Job, but has no queue", workload.name);
+        diagnostic(workload, message).help("set `queue`, or set `form = jobset`")
+    })
 }
 
 fn unscheduled(cluster: &Cluster, workload: &Workload) -> Diagnostic {
