@@ -13,7 +13,7 @@ use crate::base::names::count_of;
 use crate::base::{Changed, Diagnostic, Severity, Sources as _};
 use crate::bundle::state::State;
 use crate::design::Defaults;
-use crate::design::{Lock, Remedy};
+use crate::design::{Lock, LockedDevice, Remedy};
 use crate::lock::Value;
 use crate::lock::{
     Price, is_recorded, merged, moves, of_bundle, planned, pruned, read_backwards, without_gone,
@@ -31,7 +31,7 @@ pub struct Arguments {
     #[arg(long, value_name = "BUNDLE")]
     from: Option<PathBuf>,
     /// Release the names, addresses, rack units and ports of hardware that was removed from the
-    /// design.
+    /// design, and the addresses of removed networks.
     #[arg(long, conflicts_with = "from")]
     prune: bool,
     /// Upgrade to the latest defaults and show the resulting changes.
@@ -80,6 +80,11 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
             state.write(bundle).map_err(super::path_error(bundle))?;
         }
         if arguments.common.shows_status() {
+            if arguments.prune {
+                for network in networks(&c.design.lock).difference(&networks(&lock)) {
+                    print_line(&format!("released the addresses of network `{network}`"))?;
+                }
+            }
             print_line(&format!("{} records {}", site.path, device_summary(&lock)))?;
         }
     }
@@ -181,10 +186,22 @@ fn read_bundle(c: &Compilation, folder: &Path) -> Result<Lock, String> {
 /// Removes stale entries before planning, because they can exhaust a network or leaf switch.
 fn prune(site: &Site, c: &Compilation) -> Result<Lock, String> {
     site.must_exist(c)?;
-    let lock = without_gone_networks(&c.design, &without_gone(&c.design, &c.topology));
+    let with_old_networks = without_gone(&c.design, &c.topology);
+    let lock = without_gone_networks(&c.design, &with_old_networks);
+
+    // Addresses are released only if the hosts get a valid plan without them.
     let after = site.with_lock(&lock)?;
+    if after.has_errors() {
+        return Ok(with_old_networks);
+    }
     let now = planned_lock(&after);
-    Ok(if after.has_errors() { lock } else { merged(&pruned(&lock, &now), &now) })
+    Ok(merged(&pruned(&lock, &now), &now))
+}
+
+/// The networks that have an address in the lock.
+fn networks(lock: &Lock) -> BTreeSet<&str> {
+    let keys = lock.things.values().flat_map(|device| device.addresses.keys());
+    keys.map(|key| LockedDevice::network(key)).collect()
 }
 
 /// Returns whether the whole design was evaluated. If not, a declaration that appears to be removed

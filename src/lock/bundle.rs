@@ -81,7 +81,7 @@ impl Plan {
 
     /// The generation of defaults. Fails for a plan that only a later release understands.
     fn generation(&self) -> Result<Defaults, String> {
-        let unknown = |what| format!("plan.json: this version of aic does not know {what}");
+        let unknown = |what| format!("plan.json: this version does not know {what}; upgrade aic");
         if self.format != Self::FORMAT {
             return Err(unknown(format!("format {}", self.format)));
         }

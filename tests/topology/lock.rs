@@ -716,12 +716,21 @@ fn pruning_accepts_the_addresses_of_a_network_that_replaces_another() {
     let dir = crate::common::directory(&[("cluster.aic", &old)]);
     assert_eq!(aic(dir.path(), &["lock"]).0, 0);
 
-    std::fs::write(dir.path().join("cluster.aic"), design("site { cidr = 10.1.0.0/24 }")).unwrap();
+    let write = |text: String| std::fs::write(dir.path().join("cluster.aic"), text).unwrap();
+    let lock = || std::fs::read_to_string(dir.path().join("cluster.lock")).unwrap();
+    let (before, new) = (lock(), design("site { cidr = 10.1.0.0/24 }"));
+
+    // A design with another error has no plan that could replace the addresses.
+    write(format!("{new}assert 1 > 2\n"));
+    aic(dir.path(), &["lock", "--prune"]);
+    assert_eq!(lock(), before);
+
+    write(new);
     let (code, _, error) = aic(dir.path(), &["check"]);
     assert!(code == 1 && error.contains("--prune"), "{error}");
 
-    assert_eq!(aic(dir.path(), &["lock", "--prune"]).0, 0);
-    let lock = std::fs::read_to_string(dir.path().join("cluster.lock")).unwrap();
-    assert!(lock.contains("ip.site=10.1.0.") && !lock.contains("office"), "{lock}");
+    let (code, out, _) = aic(dir.path(), &["lock", "--prune"]);
+    assert!(code == 0 && out.contains("released the addresses of network `office`"), "{out}");
+    assert!(lock().contains("ip.site=10.1.0.") && !lock().contains("office"), "{}", lock());
     assert_eq!(aic(dir.path(), &["check"]).0, 0);
 }
