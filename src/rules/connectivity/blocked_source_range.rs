@@ -81,7 +81,10 @@ fn check_acme(gateway: &Gateway) -> Option<Diagnostic> {
         && !gateway.from.is_empty()
         && gateway.from.iter().all(|net| net.prefix_len() > 0)
     {
-        ("from", "move `from` to the ports")
+        match gateway.controller {
+            GatewayController::Cilium => ("from", "remove `from`"),
+            _ => ("from", "move `from` to the ports"),
+        }
     } else {
         (gateway.balancer == Balancer::Cloud && gateway.internal)
             .then_some(("internal", "set `internal = false`"))?

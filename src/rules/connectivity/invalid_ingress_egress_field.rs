@@ -186,7 +186,8 @@ fn value_cases(port: &ServedPort) -> [Case; 6] {
             !is_path,
             "path",
             "has an invalid `path`",
-            "use only letters, digits and `-_.~` between slashes, such as `\"/chat\"`",
+            "use only letters, digits and `-_.~` between slashes, and no `.` or `..` segment, as \
+            in `\"/chat\"`",
         ),
         (
             !port.secret.as_deref().is_none_or(is_name),
@@ -306,7 +307,7 @@ fn conflict_cases(
             is_set("from") && port.from.is_empty(),
             "from",
             "has an empty `from`, which blocks all clients",
-            "add a source range, or remove both `from` and `expose`",
+            "add a source range; to keep the port inside the cluster, set only its `number`",
         ),
     ]
 }

@@ -201,7 +201,9 @@ impl<T> Unsupported<T> {
                     .to_owned()
             }
             Kueue => format!("set `queue`, or remove `{field}`"),
-            _ => format!("use a queue with `scheduler = kueue`, or change `{field}`"),
+            _ => {
+                format!("give the cluster `scheduler = kueue` and use a queue, or change `{field}`")
+            }
         };
         RULE.diagnostic(format!(
             "{subject} sets `{field}`, which scheduler `{scheduler}` cannot apply here"

@@ -60,7 +60,7 @@ fn diagnostic(host: &Host, rack: &Rack, lost: i64, spare: i64) -> Diagnostic {
     } else {
         diagnostic.help(
             "use larger power supplies; if the rack has a transfer switch, add \
-            `@allow(AIC0409, \"why\")` instead",
+            `@allow(AIC0409, \"why\")` to the rack",
         )
     }
 }

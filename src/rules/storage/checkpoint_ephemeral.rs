@@ -1,6 +1,6 @@
 use super::{checkpoints, storage_of};
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Access, Checkpoint, PartKind, Storage, StorageWord, Volume, Workload};
+use crate::design::{Access, Checkpoint, PartKind, Storage, StorageWord, Workload};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule};
 
@@ -45,18 +45,25 @@ fn lost_with_host(
 ) -> Option<Diagnostic> {
     let volume = &cx.design.volumes[checkpoint.volume];
     let storage = storage_of(cx, checkpoint);
-    (storage.is_of_one_host() || volume.per_host)
-        .then(|| on_local_storage(workload, volume, storage).help(suggest_storage(cx)))
-}
+    let (field, label, help) = if storage.is_of_one_host() {
+        ("storage", format!("`{}` storage is node-local", storage.word()), suggest_storage(cx))
+    } else if volume.per_host {
+        ("per_host", "each host has its own volume".into(), "remove `per_host`".into())
+    } else {
+        return None;
+    };
 
-fn on_local_storage(workload: &Workload, volume: &Volume, storage: &Storage) -> Diagnostic {
-    RULE.diagnostic(format!(
+    let diagnostic = RULE.diagnostic(format!(
         "workload `{}` writes checkpoints to volume `{}` on storage `{}`, so a host failure loses \
         them",
         workload.name, volume.name, storage.name
-    ))
-    .at(volume.at.field("storage"), format!("`{}` storage is node-local", storage.word()))
-    .at(workload.at.field("checkpoint.volume"), "needed after a host failure")
+    ));
+    Some(
+        diagnostic
+            .at(volume.at.field(field), label)
+            .at(workload.at.field("checkpoint.volume"), "needed after a host failure")
+            .help(help),
+    )
 }
 
 /// Suggests a storage in the design that survives a host failure, or else suitable storage types.

@@ -46,7 +46,7 @@ fn path_cases(distribution: Distribution, storage: &Storage) -> [Case; 5] {
             !folder.as_deref().is_none_or(is_path),
             "path",
             "has an invalid host path",
-            "use an absolute path, such as `/var/mnt/data`",
+            "use an absolute path without `..`, such as `/var/mnt/data`",
         ),
         (
             distribution.has(Capability::ImmutableHosts)

@@ -17,8 +17,10 @@ pub static RULE: Rule = Rule {
 fn check(cx: &Context, report: &mut Report) {
     for (_, volume) in cx.volumes().filter(|(_, volume)| volume.snapshots.is_some()) {
         let storage = &cx.design.storages[volume.storage];
-        if volume.per_host || !makes_snapshots(storage, volume.part) {
+        if !makes_snapshots(storage, volume.part) {
             report.push(diagnostic(volume, storage));
+        } else if volume.per_host {
+            report.push(one_per_host(volume));
         }
     }
 }
@@ -27,6 +29,13 @@ fn check(cx: &Context, report: &mut Report) {
 fn makes_snapshots(storage: &Storage, part: Option<usize>) -> bool {
     let has_files = || storage.part(part).is_some_and(|part| part.kind != PartKind::Object);
     storage.driver().snapshots.is_some() && (storage.ceph().is_none() || has_files())
+}
+
+fn one_per_host(volume: &Volume) -> Diagnostic {
+    RULE.diagnostic(format!("snapshots are not supported for per-host volume `{}`", volume.name))
+        .at(volume.at.field("snapshots"), "requested here")
+        .at(volume.at.field("per_host"), "each host has its own volume")
+        .help("remove `snapshots` or `per_host`")
 }
 
 fn diagnostic(volume: &Volume, storage: &Storage) -> Diagnostic {

@@ -17,6 +17,7 @@ pub static RULE: Rule = Rule {
 /// The shared memory that NCCL requires in a container. Data loader workers also use it. Source:
 /// github.com/NVIDIA/nccl, docs/userguide, "Shared memory" (`--shm-size=1g`).
 const MIN_SHM_BYTES: i128 = 1 << 30;
+const USUAL_SHM_BYTES: i128 = 16 << 30;
 
 fn check(cx: &Context, report: &mut Report) {
     for (_, workload, pool) in cx.workloads() {
@@ -54,12 +55,10 @@ fn check_workload(workload: &Workload) -> Option<Diagnostic> {
 
 fn too_small(workload: &Workload, shm: Quantity, at: Span, gpus: i64) -> Diagnostic {
     // /dev/shm counts towards the memory limit.
-    let usual = Quantity::gibibytes(16 << 30);
-    let has_limit = workload.memory.whole() > 0;
-    let size = match half_of_memory(workload) {
-        half if has_limit && (MIN_SHM_BYTES..usual.whole()).contains(&half.whole()) => half,
-        _ => usual,
-    };
+    let size = Quantity::gibibytes(match workload.memory.whole() {
+        0 => USUAL_SHM_BYTES,
+        _ => half_of_memory(workload).whole().clamp(MIN_SHM_BYTES, USUAL_SHM_BYTES),
+    });
     let setting = workload.at.by_syntax(
         format!("`shm = {size}`, or remove `shm`"),
         format!("`sizeLimit: {}`", workload.at.size(size)),

@@ -119,9 +119,11 @@ impl Pods<'_> {
     fn request_help(&self, pods: i128) -> String {
         let resource = self.bottleneck();
         let per_pod = value_of(self.allocatable, resource) / pods.max(1);
-        format!(
-            "set `{}` or less",
-            self.workload.at.setting(resource, format_amount(resource, per_pod))
-        )
+        let at = &self.workload.at;
+        let amount = match resource {
+            "memory" if per_pod >= 1 << 30 => at.size(Quantity::gibibytes(per_pod >> 30 << 30)),
+            _ => format_amount(resource, per_pod),
+        };
+        format!("set `{}` or less", at.setting(resource, amount))
     }
 }
