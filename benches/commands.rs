@@ -30,6 +30,9 @@ const COMMANDS: [(&str, &str, &str); 11] = [
     ("jrsonnet", "plain", "jrsonnet -y --format yaml --tla-code n=HOSTS cluster.jsonnet"),
 ];
 
+/// With 15 rounds, the ratio of two medians varies by about 10% between runs.
+const ROUNDS: usize = 99;
+
 /// The number of commands that a baseline also runs.
 const IN_BASELINE: usize = 9;
 
@@ -95,9 +98,10 @@ fn create_projects(root: &Path, hosts: usize, aic: &str) {
         .expect("failed to copy the cabling list");
 }
 
-/// How often each command runs. A short command varies more, so a small design gets more rounds.
-fn rounds(hosts: usize) -> usize {
-    if hosts <= 1000 { 99 } else { 15 }
+/// The number of commands that take part in a round. On a large design, only `check` and `build`
+/// take part in all rounds, and the other commands in 15 of them.
+fn commands_in(round: usize, hosts: usize) -> usize {
+    if hosts <= 1000 || round.is_multiple_of(7) { COMMANDS.len() } else { 2 }
 }
 
 /// The commands take turns, so that a change in machine load affects all of them.
@@ -107,11 +111,11 @@ fn speed(root: &Path, hosts: usize) {
     let programs = &["aic", "baseline"][..1 + usize::from(std::env::var_os("BASELINE").is_some())];
     programs.iter().for_each(|program| create_projects(&root.join(program), hosts, program));
     let mut times = vec![vec![Vec::new(); commands.len()]; programs.len()];
-    for round in 0..rounds(hosts) {
+    for round in 0..ROUNDS {
         for program in programs {
             run(&root.join(program).join("plain"), "rm -rf build copy");
         }
-        for (index, (_, dir, line)) in commands.iter().enumerate() {
+        for (index, (_, dir, line)) in commands.iter().enumerate().take(commands_in(round, hosts)) {
             let mut turns = Vec::from_iter(programs.iter().zip(&mut times));
             turns.truncate(if index < IN_BASELINE { 2 } else { 1 });
             // The second program reuses the memory pages that the first one has just freed.
@@ -129,8 +133,10 @@ fn speed(root: &Path, hosts: usize) {
             }
         }
     }
-    let middle = rounds(hosts) / 2;
-    let median = |times: &mut Vec<f64>| *times.select_nth_unstable_by(middle, f64::total_cmp).1;
+    let median = |times: &mut Vec<f64>| {
+        times.sort_by(f64::total_cmp);
+        times[times.len() / 2]
+    };
     let medians =
         Vec::from_iter(times.iter_mut().map(|all| {
             Vec::from_iter(all.iter_mut().filter(|times| !times.is_empty()).map(median))
