@@ -41,6 +41,28 @@ fn only_a_chain_that_moves_the_rdma_device_uses_exclusive_mode() {
     assert!(networks.contains("\"rdmaIsolation\": true") && !networks.contains("\"rdma\""));
 }
 
+/// Google's manifests for A3 Ultra leave `eth1` to the second gVNIC. The rails follow it.
+#[test]
+fn gke_pods_get_the_interfaces_of_googles_manifests() {
+    let files = with_file(&StringMap::new(), "cluster.aic", include_str!("../data/gke.aic"));
+    let job = &object(&files, "JobSet")["spec"]["replicatedJobs"][0]["template"];
+    let annotations = &job["spec"]["template"]["metadata"]["annotations"];
+    let text = annotations["networking.gke.io/interfaces"].as_str().unwrap();
+
+    let mut interfaces = Vec::new();
+    for interface in serde_json::from_str::<Vec<Value>>(text).unwrap() {
+        let [name, network] = ["interfaceName", "network"].map(|key| interface[key].as_str());
+        interfaces.push(format!("{}={}", name.unwrap(), network.unwrap()));
+    }
+
+    assert_eq!(annotations["networking.gke.io/default-interface"], "eth0");
+    assert_eq!(
+        interfaces.join(" "),
+        "eth0=default eth2=rdma-0 eth3=rdma-1 eth4=rdma-2 eth5=rdma-3 eth6=rdma-4 eth7=rdma-5 \
+        eth8=rdma-6 eth9=rdma-7"
+    );
+}
+
 #[test]
 fn a_server_stays_within_its_share() {
     let large = design("shared-vllm");
