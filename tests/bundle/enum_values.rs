@@ -1,5 +1,6 @@
 //! Checks that every enum value in the language schema is used by a test design. Each design must
-//! build without errors, satisfy the upstream schemas and have no dangling references.
+//! build without errors, satisfy the upstream schemas and have no dangling references. A snapshot
+//! of digests shows when the files of one of these designs change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -7,6 +8,7 @@ use std::path::Path;
 use crate::bundle::install_sim::{self, simulate_install};
 use crate::common::bundle::Bundle;
 use crate::common::schemas::Objects;
+use crate::common::{StringMap, digest};
 use aic::base::parallel;
 use aic::lang::{Lang, Node, Options, Value};
 use aic::lower::Content;
@@ -479,12 +481,17 @@ pub fn sources((base, edits): &Case) -> BTreeMap<String, String> {
     out
 }
 
-/// Returns the errors in a design and its bundle, and adds its objects to `applied`.
-fn check_case(
-    sources: &BTreeMap<String, String>,
-    case: usize,
-    applied: &mut Objects,
-) -> Vec<String> {
+/// What a case uses and generates.
+#[derive(Default)]
+struct Built {
+    failures: Vec<String>,
+    values: EnumValues,
+    objects: Objects,
+    digests: String,
+}
+
+/// Returns the errors in a design and its bundle, and adds its objects and digests to `built`.
+fn check_case(sources: &BTreeMap<String, String>, case: usize, built: &mut Built) -> Vec<String> {
     let c = aic::compile(sources, "cluster.aic", Options::default());
     if c.has_errors() {
         return c
@@ -500,7 +507,7 @@ fn check_case(
         let kind = ["apiVersion", "kind"]
             .map(|field| object[field].as_str().unwrap_or("").to_owned())
             .into();
-        applied.entry(kind).or_default().push((format!("case {case}"), object.clone()));
+        built.objects.entry(kind).or_default().push((format!("case {case}"), object.clone()));
     }
     bundle.objects.extend(crate::common::bundle::existing_objects(&c));
     let mut errors = bundle.errors();
@@ -513,7 +520,23 @@ fn check_case(
     let files = aic::bundle::texts(aic::bundle::render(artifacts, &c), &c);
     errors.extend(crate::bundle::readers::validate(&files));
     errors.extend(simulate_install(&c, &install_sim::bundle::Bundle::read(&files)));
+    built.digests = digests(&files);
     errors
+}
+
+/// A digest for each top-level directory of a bundle, and one for the files beside them.
+fn digests(files: &StringMap) -> String {
+    let mut directories: BTreeMap<&str, String> = BTreeMap::new();
+    for (path, text) in files {
+        let directory = path.split_once('/').map_or(".", |(directory, _)| directory);
+        directories.entry(directory).or_default().extend([path.as_str(), text]);
+    }
+
+    let mut line = String::new();
+    for (directory, text) in directories {
+        line += &format!(" {directory}={:08x}", digest(&text) >> 32);
+    }
+    line
 }
 
 /// Finds explanatory comments that refer to a missing field, and alerts without a runbook.
@@ -536,21 +559,20 @@ fn unexplained(document: &Document) -> Vec<String> {
     errors
 }
 
-/// Returns the errors, enum values and objects of a case.
-fn build(id: usize, case: &Case) -> (Vec<String>, EnumValues, Objects) {
-    let (mut built, mut objects) = (EnumValues::new(), Objects::new());
+fn build(id: usize, case: &Case) -> Built {
+    let mut built = Built::default();
     let sources = sources(case);
-    let failures = check_case(&sources, id, &mut objects)
-        .into_iter()
-        .map(|error| format!("case {id} ({}): {error}", case.0))
-        .collect();
+    for error in check_case(&sources, id, &mut built) {
+        built.failures.push(format!("case {id} ({}): {error}", case.0));
+    }
+
     let lang = Lang::elaborate(&sources, "cluster.aic", Options::default(), false);
     for kind in kinds() {
-        lang.objects_of(kind.name)
-            .iter()
-            .for_each(|object| used_values(&lang, kind.name, &lang.node_of(object.id), &mut built));
+        for object in lang.objects_of(kind.name).iter() {
+            used_values(&lang, kind.name, &lang.node_of(object.id), &mut built.values);
+        }
     }
-    (failures, built, objects)
+    built
 }
 
 #[test]
@@ -562,15 +584,22 @@ fn every_enum_value_is_built() {
         .chain(crate::bundle::small_clusters::CASES)
         .enumerate()
         .collect();
-    for (errors, variants, applied) in parallel::each(&cases, 2, |(id, case)| build(*id, case)) {
-        failures.extend(errors);
-        built.extend(variants);
-        applied
-            .into_iter()
-            .for_each(|(kind, items)| objects.entry(kind).or_default().extend(items));
+
+    let results = parallel::each(&cases, 2, |(id, case)| build(*id, case));
+    let mut listing = String::new();
+    for ((id, (base, _)), result) in cases.iter().zip(results) {
+        failures.extend(result.failures);
+        built.extend(result.values);
+        for (kind, items) in result.objects {
+            objects.entry(kind).or_default().extend(items);
+        }
+        listing += &format!("case {id} ({base}):{}\n", result.digests);
     }
+
     failures.extend(crate::common::schemas::validate_objects(&objects).0);
     assert!(failures.is_empty(), "{}", failures.join("\n"));
+    insta::assert_snapshot!("digests", listing);
+
     let mut all = EnumValues::new();
     kinds().for_each(|kind| schema_values(kind.name, kind, &mut all));
     let refused =

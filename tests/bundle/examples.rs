@@ -5,7 +5,9 @@ use aic::design::FabricId;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::common::{EXAMPLES, StringMap, build_bundle, bundle_of, edited, example, numbers};
+use crate::common::{
+    EXAMPLES, StringMap, build_bundle, bundle_of, digest, edited, example, numbers,
+};
 
 use aic::Compilation;
 use aic::base::Severity;
@@ -89,13 +91,8 @@ fn examples_match_committed_bundles() {
     }
 }
 
-/// Lists the digest (64-bit FNV-1a), path and objects of each file in a bundle.
+/// Lists the digest, path and objects of each file in a bundle.
 fn bundle_listing(files: &StringMap) -> String {
-    let digest = |text: &str| {
-        text.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
-            (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
-        })
-    };
     let object_id = |document: &str| {
         let field = |start: &str| document.lines().find_map(|line| line.strip_prefix(start));
         Some(format!(" {}/{}", field("kind: ")?, field("  name: ").unwrap_or("-")))

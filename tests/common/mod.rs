@@ -72,6 +72,13 @@ pub fn build_bundle(c: &Compilation) -> StringMap {
     aic::bundle::texts(aic::bundle::render(aic::lower::lower(c), c), c)
 }
 
+/// The 64-bit FNV-1a digest of a text.
+pub fn digest(text: &str) -> u64 {
+    text.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
+        (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
+    })
+}
+
 /// Values that are computed once per name and live until the test process exits.
 pub struct Cache<T: 'static>(Mutex<BTreeMap<String, &'static OnceLock<T>>>);
 
