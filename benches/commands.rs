@@ -41,8 +41,17 @@ const RATIOS: [(usize, usize); 8] =
     [(1, 3), (2, 1), (4, 0), (5, 0), (6, 1), (7, 1), (8, 1), (10, 1)];
 
 fn main() {
+    let mut sizes = Vec::new();
+    // Cargo adds `--bench` to the arguments.
+    for word in std::env::args().skip(1).filter(|word| word != "--bench") {
+        let Ok(hosts) = word.parse::<usize>() else {
+            eprintln!("error: `{word}` is not a number of hosts, such as 12500");
+            std::process::exit(2);
+        };
+        sizes.push(hosts);
+    }
+
     sizing_and_queues();
-    let sizes: Vec<usize> = std::env::args().filter_map(|word| word.parse().ok()).collect();
     for hosts in if sizes.is_empty() { vec![32, 1000, 12_500, 125_000] } else { sizes } {
         let root = tempfile::tempdir().expect("failed to create a temporary directory");
         println!("\n{hosts} hosts");
