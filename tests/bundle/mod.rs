@@ -16,6 +16,7 @@ pub mod provision;
 pub mod readers;
 pub mod readme_design;
 pub mod references;
+pub mod released;
 pub mod small_clusters;
 pub mod stock_hosts;
 pub mod storage;
