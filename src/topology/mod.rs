@@ -27,11 +27,11 @@ use std::sync::OnceLock;
 
 use crate::base::compact::Order as _;
 use crate::base::{Table, parallel};
-use crate::design::Gateway;
 use crate::design::{
     Design, Device, DeviceKind, Fabric, FabricId, Host, HostId, NetworkId, PortRef, Rack,
     RackSwitch, System, SystemRow,
 };
+use crate::design::{Gateway, HostGroup, group_hosts};
 use std::collections::BTreeSet;
 
 pub use addresses::Address;
@@ -326,20 +326,20 @@ impl Topology {
 
     /// Returns the distinct interface names on the node network, sorted.
     pub fn node_interfaces(&self, design: &Design) -> Vec<String> {
-        self.interfaces_on(&self.node_networks(design))
-    }
-
-    /// The distinct interface names on the network of the API servers, sorted.
-    pub(crate) fn api_interfaces(&self, design: &Design) -> Vec<String> {
-        self.interfaces_on(self.api_network(design).as_slice())
-    }
-
-    fn interfaces_on(&self, networks: &[NetworkId]) -> Vec<String> {
+        let networks = self.node_networks(design);
         let addresses = self.addresses.iter().filter(|a| networks.contains(&a.network));
         let mut out: Vec<String> = addresses.map(|a| a.interface.clone()).collect();
         out.sort();
         out.dedup();
         out
+    }
+
+    /// The control plane hosts, grouped by their interface on the network of the API servers.
+    pub(crate) fn api_interfaces(&self, design: &Design) -> Vec<HostGroup<Option<&str>>> {
+        let network = self.api_network(design);
+        group_hosts(control_plane_hosts(design), |host| {
+            Some(self.address_on(host, network?)?.interface.as_str())
+        })
     }
 
     /// Returns the resilience analysis of a fabric.

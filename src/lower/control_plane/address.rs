@@ -10,6 +10,7 @@ use super::super::kinds::kubeadm::API_PORT;
 use super::super::kinds::{amounts, env_from_field, env_var, strings};
 use super::super::object::Document;
 use super::Files;
+use crate::Compilation;
 use crate::design::Vip;
 use crate::versions;
 
@@ -17,10 +18,48 @@ use crate::versions;
 /// kube-vip v1.2.3, pkg/manager/manager.go.
 const KUBECONFIG_MOUNT_PATH: &str = "/etc/kubernetes/admin.conf";
 
-/// The interface that carries the virtual IP.
-fn interface(files: &Files) -> String {
-    let interfaces = files.c.topology.api_interfaces(&files.c.design);
-    interfaces.into_iter().next().unwrap_or_default()
+/// The configuration of the virtual IP for the hosts that have one interface name.
+pub(crate) struct VipFile<'a> {
+    pub path: String,
+    /// Empty if the design has no network. kube-vip then takes the interface of the default route.
+    pub interface: &'a str,
+    /// Empty if the file is for all control plane hosts.
+    pub hosts: Vec<String>,
+}
+
+impl<'a> VipFile<'a> {
+    /// The files of the design, if `program` holds its virtual IP.
+    pub fn all(c: &'a Compilation, program: Vip) -> Vec<Self> {
+        let (stem, extension) = match program {
+            Vip::KubeVip => ("control-plane/kube-vip", "yaml"),
+            Vip::Keepalived => ("control-plane/keepalived", "conf"),
+            Vip::External => return Vec::new(),
+        };
+        let is_used = |files: Files| files.has_virtual_ip() && files.control_plane.vip == program;
+        if !Files::of(c).is_some_and(is_used) {
+            return Vec::new();
+        }
+
+        let groups = c.topology.api_interfaces(&c.design);
+        let mut files = Vec::new();
+        for group in &groups {
+            let path = match files.is_empty() {
+                true => format!("{stem}.{extension}"),
+                false => format!("{stem}-{}.{extension}", group.facts.unwrap_or("default")),
+            };
+            let names = group.hosts.iter().map(|host| c.design.hosts[*host].name.clone());
+            let hosts = if groups.len() > 1 { names.collect() } else { Vec::new() };
+            files.push(Self { path, interface: group.facts.unwrap_or_default(), hosts });
+        }
+        files
+    }
+
+    fn destination(&self) -> String {
+        match self.hosts.is_empty() {
+            true => "each control plane host".into(),
+            false => format!("the control plane hosts with the interface {}", self.interface),
+        }
+    }
 }
 
 fn virtual_ip<'a>(files: &Files<'a>) -> &'a str {
@@ -28,13 +67,13 @@ fn virtual_ip<'a>(files: &Files<'a>) -> &'a str {
 }
 
 /// The kube-vip static pod.
-fn kube_vip(files: &Files, config: &str, manifests: &str) -> Document {
-    let pod = Pod { spec: Some(pod(files, config)), ..Default::default() };
+fn kube_vip(files: &Files, file: &VipFile, config: &str, manifests: &str) -> Document {
+    let pod = Pod { spec: Some(pod(files, file.interface, config)), ..Default::default() };
     files
         .object("kube-vip", Some("kube-system"), pod)
         .because(
             "",
-            format!("Static pod. Install as {manifests}/kube-vip.yaml on each control plane host."),
+            format!("Static pod. Install as {manifests}/kube-vip.yaml on {}.", file.destination()),
         )
         .because(
             "/spec/hostAliases",
@@ -50,12 +89,12 @@ fn kube_vip(files: &Files, config: &str, manifests: &str) -> Document {
         )
 }
 
-fn pod(files: &Files, config: &str) -> PodSpec {
+fn pod(files: &Files, interface: &str, config: &str) -> PodSpec {
     PodSpec {
         host_network: Some(true),
         host_aliases: Some(vec![localhost_alias()]),
         priority_class_name: Some("system-node-critical".into()),
-        containers: vec![container(files)],
+        containers: vec![container(files, interface)],
         volumes: Some(vec![kubeconfig(config)]),
         ..Default::default()
     }
@@ -70,13 +109,13 @@ fn kubeconfig(path: &str) -> Volume {
     Volume { name: "kubeconfig".into(), host_path: Some(file), ..Default::default() }
 }
 
-fn container(files: &Files) -> Container {
+fn container(files: &Files, interface: &str) -> Container {
     Container {
         name: "kube-vip".into(),
         image: Some(versions::KUBE_VIP.into()),
         image_pull_policy: Some("IfNotPresent".into()),
         args: Some(strings(["manager"])),
-        env: Some(environment(files)),
+        env: Some(environment(files, interface)),
         resources: Some(resources()),
         security_context: Some(security_context()),
         volume_mounts: Some(vec![mount()]),
@@ -94,10 +133,10 @@ fn mount() -> VolumeMount {
     VolumeMount { name, mount_path, ..Default::default() }
 }
 
-fn environment(files: &Files) -> Vec<EnvVar> {
+fn environment(files: &Files, interface: &str) -> Vec<EnvVar> {
     vec![
         env_var("vip_arp", "true"),
-        env_var("vip_interface", interface(files)),
+        env_var("vip_interface", interface),
         env_var("vip_subnet", "32"),
         env_var("address", virtual_ip(files)),
         env_var("port", API_PORT.to_string()),
@@ -122,13 +161,14 @@ fn security_context() -> SecurityContext {
 }
 
 /// The keepalived configuration for the virtual IP.
-fn keepalived(files: &Files) -> String {
-    let interface = interface(files);
+fn keepalived(files: &Files, file: &VipFile) -> String {
+    let (interface, hosts) = (file.interface, file.destination());
+    let shared = if file.hosts.is_empty() { "file" } else { "priority" };
     let endpoint = virtual_ip(files);
     let router = router_id(endpoint);
     format!(
-        "# /etc/keepalived/keepalived.conf on each control plane host. All hosts use the same \
-        file, so no host is preferred and the virtual IP never fails back automatically.\n\
+        "# /etc/keepalived/keepalived.conf on {hosts}. All hosts use the same \
+        {shared}, so no host is preferred and the virtual IP never fails back automatically.\n\
         global_defs {{\n  enable_script_security\n  script_user nobody\n}}\nvrrp_script api {{\n  \
         script \"/etc/keepalived/check-apiserver.sh\"\n  interval 2\n  fall 3\n  rise 2\n}}\n\
         vrrp_instance api {{\n  state BACKUP\n  nopreempt\n  interface {interface}\n  \
@@ -157,17 +197,11 @@ fn health_check_script() -> String {
 /// Writes the virtual IP configuration if the control plane needs one. `config` is the kubeconfig
 /// path on a host, and `manifests` is the static pod directory.
 pub fn lower(files: &Files, config: &str, manifests: &str, artifacts: &mut Artifacts) {
-    if !files.has_virtual_ip() {
-        return;
+    for file in VipFile::all(files.c, Vip::KubeVip) {
+        artifacts.objects(&file.path, vec![kube_vip(files, &file, config, manifests)]);
     }
-    match files.control_plane.vip {
-        Vip::KubeVip => artifacts
-            .objects("control-plane/kube-vip.yaml", vec![kube_vip(files, config, manifests)]),
-        Vip::Keepalived => {
-            artifacts.text("control-plane/keepalived.conf", keepalived(files));
-            artifacts.text("control-plane/check-apiserver.sh", health_check_script());
-        }
-        // The user provides the load balancer.
-        Vip::External => {}
+    for file in VipFile::all(files.c, Vip::Keepalived) {
+        artifacts.text(&file.path, keepalived(files, &file));
+        artifacts.text("control-plane/check-apiserver.sh", health_check_script());
     }
 }

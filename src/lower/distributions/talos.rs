@@ -22,8 +22,9 @@ use crate::Compilation;
 use crate::base::compact::IntoMap as _;
 use crate::base::quantity::to_f64;
 use crate::design::{
-    Cluster, DeviceKind, GpuVendor, HostId, Pool, PoolId, PoolRdma, PoolRole, Runtime, Vip,
+    Cluster, DeviceKind, GpuVendor, HostId, Pool, PoolId, PoolRdma, PoolRole, Runtime,
 };
+use crate::lower::control_plane::address::VipFile;
 use crate::nodes::NodeTaint;
 use crate::versions;
 
@@ -124,7 +125,7 @@ fn mirror(mirror: &str) -> Value {
 
 fn control_plane_patch(files: &Files) -> Document {
     let mut value = json!({ "cluster": control_plane(files) });
-    if let Some(address) = vip_interface(files) {
+    if let Some(address) = common_vip(files) {
         value["machine"] = json!({ "network": { "interfaces": [address] } });
     }
     files
@@ -184,14 +185,28 @@ fn etcd(files: &Files) -> Value {
     value
 }
 
-/// The interface that carries the virtual IP.
-fn vip_interface(files: &Files) -> Option<Value> {
-    let Files { c, control_plane } = *files;
-    let endpoint = control_plane.endpoint.as_ref()?;
-    let interface = c.topology.api_interfaces(&c.design).into_iter().next()?;
-    let shared =
-        files.has_virtual_ip() && matches!(control_plane.vip, Vip::KubeVip | Vip::Keepalived);
-    shared.then(|| virtual_address(&interface, endpoint))
+/// The interface with the virtual IP, if it has the same name on all control plane hosts.
+fn common_vip(files: &Files) -> Option<Value> {
+    let endpoint = files.control_plane.endpoint.as_ref()?;
+    match &VipFile::all(files.c, files.control_plane.vip)[..] {
+        [only] if !only.interface.is_empty() => Some(virtual_address(only.interface, endpoint)),
+        _ => None,
+    }
+}
+
+/// Adds the virtual IP to the interfaces of one host, if [`common_vip`] cannot.
+fn add_own_vip(c: &Compilation, host: HostId, interfaces: &mut Value) -> Option<()> {
+    let plane = c.design.control_plane.as_ref().filter(|plane| plane.hosts.contains(&host))?;
+    let mut files = VipFile::all(c, plane.vip).into_iter();
+    let name = files.find(|file| file.hosts.contains(&c.design.hosts[host].name))?.interface;
+    let (base, vlan) = name.split_once('.').unwrap_or((name, ""));
+
+    let mut link = interfaces.as_array_mut()?.iter_mut().find(|link| link["interface"] == base)?;
+    if let Ok(id) = vlan.parse::<i64>() {
+        link = link["vlans"].as_array_mut()?.iter_mut().find(|link| link["vlanId"] == id)?;
+    }
+    link["vip"] = json!({ "ip": plane.endpoint });
+    Some(())
 }
 
 /// Assigns the virtual IP to the interface, or to its VLAN if the node network uses one.
@@ -425,6 +440,10 @@ fn machine(c: &Compilation, host: HostId) -> Vec<Document> {
     let network = netplan::network_of_host(c, host);
     let mut settings = json!({ "hostname": h.name });
     set(&mut settings, "interfaces", network.as_ref().map(|network| interfaces(network).into()));
+    if let Some(interfaces) = settings.get_mut("interfaces") {
+        add_own_vip(c, host, interfaces);
+    }
+
     let patch = json!({ "machine": { "network": settings } });
     let document = |value: Value| {
         Document::file(&value, &h.at.source, h.at.head).because("", format!("host: {}", h.name))

@@ -6,7 +6,7 @@ use super::super::control_plane::{Files, etcd};
 use super::super::hosts::{self, HostFile, Target};
 use super::{ALL, Builder, Disruption, Phase, SERVERS, Step};
 use crate::base::escape::shell_word;
-use crate::design::{Distribution, Family, Pool, Provisioner};
+use crate::design::{Distribution, Family, Pool, Provisioner, Vip};
 
 /// Where the playbook stages a host's netplan or nmstate document.
 pub(super) const NETWORK: &str = "/etc/aic/network.yaml";
@@ -173,11 +173,9 @@ pub(super) fn add_control_plane(builder: &mut Builder, mount: &str) {
         builder.plan.server_prerequisites = etcd::CLIENT_TLS_FILES.map(Into::into).into();
     }
     if builder.has("control-plane/keepalived.conf") {
-        for name in ["keepalived.conf", "check-apiserver.sh"] {
-            let (source, path) =
-                (format!("control-plane/{name}"), format!("/etc/keepalived/{name}"));
-            builder.file(&source, &path, SERVERS, "keepalived");
-        }
+        builder.vip_files(Vip::Keepalived, "/etc/keepalived/keepalived.conf", "keepalived");
+        let script = "/etc/keepalived/check-apiserver.sh";
+        builder.file("control-plane/check-apiserver.sh", script, SERVERS, "keepalived");
         builder.step(install("keepalived-package", &["keepalived".into()].into()).on(SERVERS));
         let step = Step::new("keepalived", "Start keepalived", "aic-host service keepalived");
         builder.step(step.on(SERVERS));

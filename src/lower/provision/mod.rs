@@ -18,9 +18,10 @@ use serde::{Deserialize, Serialize};
 pub(super) use site::Download;
 
 use super::Artifacts;
+use super::control_plane::address::VipFile;
 use crate::Compilation;
 use crate::base::compact::IntoMap as _;
-use crate::design::{Family, Pool};
+use crate::design::{Family, Pool, Vip};
 
 /// The path of the plan in a bundle.
 pub(crate) const PATH: &str = "hosts/install-plan.json";
@@ -94,6 +95,9 @@ pub(crate) struct PlanFile {
     pub roles: Vec<Role>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pool: Option<String>,
+    /// If not empty, only these hosts get the file.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
     /// Whether `source` has one YAML document per host.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub per_host: bool,
@@ -288,9 +292,20 @@ impl<'a> Builder<'a> {
                 mode: mode.into(),
                 roles: roles.into(),
                 pool: pool.map(Into::into),
+                hosts: Vec::new(),
                 per_host,
                 step: step.into(),
             });
+        }
+    }
+
+    /// Gives each control plane host the configuration of `program` for its own interface.
+    pub fn vip_files(&mut self, program: Vip, path: &str, step: &str) {
+        for file in VipFile::all(self.c, program) {
+            self.file(&file.path, path, SERVERS, step);
+            if let Some(added) = self.plan.files.iter_mut().find(|own| own.source == file.path) {
+                added.hosts = file.hosts;
+            }
         }
     }
 

@@ -83,7 +83,11 @@ fn file_table(plan: &InstallPlan) -> String {
             source + if file.per_host { " (only the host's document)" } else { "" },
             format!("`{}`", file.path),
             file.mode.clone(),
-            describe(&file.roles).into(),
+            if file.hosts.is_empty() {
+                describe(&file.roles).into()
+            } else {
+                file.hosts.join(", ")
+            },
             step.map_or("–".into(), |step| step.title.clone()),
         ];
         let row = format!("| {} |\n", cells.map(|cell| cell.replace('|', "\\|")).join(" | "));

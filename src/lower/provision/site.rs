@@ -10,7 +10,8 @@ use super::super::{Artifacts, Content};
 use crate::Compilation;
 use crate::base::compact::IntoMap as _;
 use crate::base::k8s_quantity::quantity;
-use crate::design::{Design, Pool, PoolId, Storage, StorageId};
+use crate::design::{Design, Pool, PoolId, Storage, StorageId, Vip};
+use crate::lower::control_plane::address::VipFile;
 
 const GIB: i128 = 1 << 30;
 /// The kubelet evicts pods if less than 15% of the file system with the images is free.
@@ -234,10 +235,9 @@ fn interfaces(c: &Compilation, artifacts: &Artifacts) -> BTreeMap<String, String
             }
         });
     }
-    for path in ["control-plane/kube-vip.yaml", "control-plane/keepalived.conf"] {
-        let name = artifacts.files.get(path).map(|_| c.topology.api_interfaces(&c.design));
-        for name in name.into_iter().flat_map(|names| names.into_iter().next()) {
-            names.entry(name).or_insert_with(|| path.into());
+    for program in [Vip::KubeVip, Vip::Keepalived] {
+        for file in VipFile::all(c, program).into_iter().filter(|file| !file.interface.is_empty()) {
+            names.entry(file.interface.into()).or_insert(file.path);
         }
     }
     names

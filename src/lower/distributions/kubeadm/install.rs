@@ -80,11 +80,11 @@ fn files(builder: &mut Builder) {
         ("kubeadm.yaml", "/etc/kubernetes/aic/init.yaml", "control-plane"),
         ("audit-policy.yaml", AUDIT_POLICY, "control-plane"),
         ("encryption.yaml", "/etc/kubernetes/aic/encryption.template", "encryption"),
-        ("kube-vip.yaml", "/etc/kubernetes/aic/kube-vip.yaml", "kube-vip"),
-        ("discovery.sh", "/etc/kubernetes/aic/discovery.sh", ""),
     ] {
         builder.file(&format!("control-plane/{name}"), path, SERVERS, step);
     }
+    builder.vip_files(crate::design::Vip::KubeVip, "/etc/kubernetes/aic/kube-vip.yaml", "kube-vip");
+    builder.file("control-plane/discovery.sh", "/etc/kubernetes/aic/discovery.sh", SERVERS, "");
 }
 
 /// The steps that apply changed files to a joined host.

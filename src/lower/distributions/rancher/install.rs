@@ -72,8 +72,12 @@ impl Rancher {
         file("registries.yaml", self.etc("registries.yaml"), ALL, "kubelet");
         file("first.yaml", self.etc("config.yaml.d/10-first.yaml"), &[First], "");
         file("join.yaml", self.etc("config.yaml.d/10-join.yaml"), JOINING, "kubelet");
-        file("kube-vip.yaml", self.lib("agent/pod-manifests/kube-vip.yaml"), SERVERS, "");
         file("pod-network.yaml", self.lib("server/manifests/aic-pod-network.yaml"), SERVERS, "");
+        builder.vip_files(
+            crate::design::Vip::KubeVip,
+            &self.lib("agent/pod-manifests/kube-vip.yaml"),
+            "",
+        );
         // One service runs both containerd and the kubelet.
         let drop_ins = builder.plan.files.iter_mut().filter(|file| file.step == "runtime");
         drop_ins.for_each(|file| file.step = "kubelet".into());
