@@ -225,6 +225,18 @@ fn is_token(text: &str, separators: &str, max_len: usize) -> bool {
 #[deprecated(since = "0.3.0", note = "use `base::escape::markup`")]
 pub use crate::base::escape::markup as escaped;
 
+/// A DNS label of at most `limit` characters. A longer name ends in a hash, which keeps it unique.
+pub(crate) fn shortened(name: &str, limit: usize) -> String {
+    let label = name.to_ascii_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+    let label = label.trim_matches('-');
+    if label.len() <= limit {
+        return label.to_owned();
+    }
+
+    let hash = xxhash_rust::xxh3::xxh3_64(name.as_bytes()) & 0xff_ffff;
+    format!("{}-{hash:06x}", label[..limit - 7].trim_end_matches('-'))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -52,7 +52,10 @@ pub fn design(lang: &Lang<'_>, lock: Arc<Lock>) -> Design {
 /// Like [`design`], but reuses what an editor has kept.
 pub(crate) fn design_with(kept: Option<&Kept>, lang: &Lang<'_>, lock: Arc<Lock>) -> Design {
     kept.inspect(|kept| kept.begin_build());
-    Builder { lock: remap_lock_paths(lang, lock), kept, ..Builder::new(lang) }.design()
+    let mut design =
+        Builder { lock: remap_lock_paths(lang, lock), kept, ..Builder::new(lang) }.design();
+    design.layouts = crate::design::devices::layouts::Layouts::plan(&design);
+    design
 }
 
 /// Updates lock file paths when a single rack or host becomes the first element of an array, or the

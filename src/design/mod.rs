@@ -216,6 +216,10 @@ pub struct Design {
     /// Errors and unmatched entries in inventories and cable lists.
     #[serde(skip)]
     pub lists: Lists,
+    /// The rails of each pool. Its contents are private.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub layouts: devices::layouts::Layouts,
 }
 
 /// An error in a row of the MAC address table.

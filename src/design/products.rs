@@ -178,8 +178,10 @@ shape! {
         default role: NicRole = "data", "Purpose of the NIC. Use `management` for the BMC port.";
         default devices: Texts = "[]", "RDMA device names, one per port. Set them in the system \
             that contains the card.";
-        default interfaces: Texts = "[]", "Linux interface names, one per port.";
-        default address: Texts = "[]", "PCI addresses, one per port.";
+        default interfaces: Texts = "[]", "Linux interface names, one per port. If a fabric splits \
+            the ports into planes, list all planes of each port.";
+        default address: Texts = "[]", "PCI addresses as `lspci` or `nvidia-smi` prints them, in \
+            the order of `interfaces`.";
     }
     extends product: Product;
     chooses Models::Product("nic", false);

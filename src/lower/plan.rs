@@ -22,6 +22,8 @@ use crate::topology::racks::Load;
 use crate::topology::storage::planned_figures;
 use crate::topology::{FabricPlan, analysis, materials, path};
 
+pub(super) mod rails;
+
 /// Writes `plan.json`.
 ///
 /// # Errors
@@ -69,6 +71,8 @@ pub struct Plan<'a> {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     gateways: Vec<serde_json::Value>,
     single_points_of_failure: Vec<serde_json::Value>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    rail_layouts: Vec<rails::RailLayout<'a>>,
 }
 
 /// The groups of devices that cause an outage. Only the first devices of a group are named.
@@ -388,6 +392,7 @@ fn plan_with(c: &Compilation, single_points_of_failure: Vec<serde_json::Value>) 
         format: 1,
         defaults: Some(c.design.lock.generation() as u8).filter(|number| *number > 1),
         single_points_of_failure,
+        rail_layouts: rails::layouts(&c.design),
         gateways: c.design.gateways.iter().map(|entry| gateway(&c.design, entry)).collect(),
         cluster: Cluster {
             name: &d.cluster.name,

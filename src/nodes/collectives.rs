@@ -3,9 +3,8 @@
 //! settings with them.
 
 use super::resources::RailPort;
-use crate::design::{
-    Design, DeviceKind, Fabric, FabricId, FabricWord, GpuVendor, Pool, Rdma, ShapeWord, System,
-};
+use crate::design::devices::layouts::Layout;
+use crate::design::{Design, Fabric, FabricId, FabricWord, GpuVendor, Pool, Rdma, ShapeWord};
 
 /// An environment variable and its value.
 pub type Variable = (&'static str, String);
@@ -35,23 +34,21 @@ pub fn rail_only(design: &Design, pool: &Pool) -> bool {
     fabrics(design, pool).any(|f| f.topology.word() == ShapeWord::RailOnly)
 }
 
-/// The host's RDMA device names for the rails. Empty unless pods share the host's devices and the
-/// system declares their names.
+/// The host's RDMA device names for the rails. Empty unless pods share the host's devices, and
+/// all systems of the pool declare the same names.
 pub fn devices(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<String> {
     let shared = pool.rdma.as_ref().is_some_and(|r| matches!(r.mode, Rdma::Shared { .. }));
-    let Some(first) = ports.first().filter(|_| shared) else { return Vec::new() };
-    let system = &design.hosts[first.port.host].system;
-    ports.iter().map(|port| device(system, port)).collect::<Option<_>>().unwrap_or_default()
-}
-
-/// The RDMA device name of a port. The per-plane parts of a port have no declared names.
-fn device(system: &System, port: &RailPort) -> Option<String> {
-    match &system.devices[port.port.device as usize].kind {
-        DeviceKind::Nic(nic) if port.plane.is_none() => {
-            nic.devices.get(port.port.port as usize).cloned()
-        }
-        _ => None,
+    if !shared {
+        return Vec::new();
     }
+
+    let names_in = |layout: &Layout| -> Option<Vec<String>> {
+        let used = layout.rails.iter().filter(|rail| ports.iter().any(|p| p.name() == rail.name()));
+        used.map(|rail| rail.identity.rdma_device.clone()).collect()
+    };
+    let mut all = design.layouts.of(pool).iter().map(names_in);
+    let first = all.next().flatten();
+    if all.all(|names| names == first) { first.unwrap_or_default() } else { Vec::new() }
 }
 
 /// The P_Key index of the pods' partition on a port that belongs to all partitions. It follows the

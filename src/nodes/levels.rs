@@ -134,6 +134,9 @@ pub fn own_labels(
     if let Some(gpu) = design.hosts[host].system.gpu_model().filter(|_| pool.mixed) {
         out.insert(gpu_label(design, pool), gpu_label_value(gpu));
     }
+    if let Some(layout) = design.layouts.label(host) {
+        out.insert(rail_layout_label(design, pool), layout.clone());
+    }
     // Always set the rack label, even if racks are not a nested topology level.
     if let Some(rack) = design.hosts[host].rack {
         add_rack(&mut out, design, host, &design.racks[rack].name);
@@ -248,4 +251,9 @@ pub(crate) fn provider_labels(
 /// The distinct values of a level over a pool.
 pub fn values(design: &Design, topology: &Topology, pool: &Pool, level: Level) -> BTreeSet<String> {
     pool.hosts.iter().filter_map(|h| value(design, topology, pool, *h, level)).collect()
+}
+
+/// The key of the label that tells apart the hosts of a pool whose rails need different selectors.
+pub(crate) fn rail_layout_label(design: &Design, pool: &Pool) -> String {
+    super::pool_label(design, pool).trim_end_matches("pool").to_owned() + "rail-layout"
 }

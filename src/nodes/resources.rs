@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{NodeShape, gpu_resource};
 use crate::base::compact::{IntoMap as _, map_of};
 use crate::base::{Id, Rational};
-use crate::design::devices::{self, Gpus, Ports};
+use crate::design::devices::{self, Gpus, Ports, layouts};
 use crate::design::{
     Allocation, Design, DeviceKind, FabricId, HostId, NetworkId, Pool, PortRef, Rdma, System,
 };
@@ -197,12 +197,13 @@ pub struct RailPort {
 }
 
 impl RailPort {
+    pub(crate) fn of(rail: &layouts::Rail) -> Self {
+        Self { rail: rail.index, fabric: rail.fabric, port: rail.port, plane: rail.plane }
+    }
+
     /// The resource name without its prefix: `rail0`, or `rail0p1` with planes.
     pub fn name(&self) -> String {
-        match self.plane {
-            Some(plane) => format!("rail{}p{plane}", self.rail),
-            None => format!("rail{}", self.rail),
-        }
+        layouts::rail_name(self.rail, self.plane)
     }
 
     /// The extended resource that pods request to get this port.
@@ -241,12 +242,7 @@ impl RailPort {
 
     /// The network that assigns this port's address.
     pub fn network(&self, design: &Design) -> Option<NetworkId> {
-        let plane = self.plane.map(i64::from);
-        design.networks.position(|n| {
-            n.fabric == self.fabric
-                && n.rail == Some(self.rail as i64)
-                && (plane.is_none() || n.plane == plane)
-        })
+        layouts::rail_network(design, self.fabric, self.rail, self.plane)
     }
 }
 
@@ -282,7 +278,7 @@ fn planes(design: &Design, fabric: FabricId) -> u8 {
 /// Whether an operator manages the NIC firmware and RoCE settings of a pool. It does so if lossless
 /// RoCE is used on an OS that cannot run setup scripts.
 pub fn holds_firmware(design: &Design, pool: &Pool) -> bool {
-    Ports::of(design, pool).is_some_and(Ports::has_nic_operator)
+    Ports::each(design, pool).any(Ports::has_nic_operator)
 }
 
 /// The RDMA resources that a host advertises: per rail, one unit for each pod that can use it.

@@ -13,10 +13,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use super::names::management_interface;
 use super::names::pdu_path;
-use super::{End, Topology, device_of};
+use super::{End, Topology};
+use crate::design::devices::identity::Function;
 use crate::design::{
-    Design, DeviceKind, Fabric, FabricId, Host, HostId, LockedDevice, Network, NetworkId, PoolId,
-    PortRef, RackId, Redundancy,
+    Design, Fabric, FabricId, Host, HostId, LockedDevice, Network, NetworkId, PoolId, PortRef,
+    RackId, Redundancy,
 };
 
 /// An IP address assigned to a device.
@@ -516,27 +517,13 @@ pub fn first_rail(design: &Design, network: &Network) -> i64 {
 /// Returns a port's Linux interface name from the NIC definition, or derives it from the device
 /// name.
 pub fn interface(design: &Design, fabric: &Fabric, port: PortRef) -> String {
-    let device = device_of(design, port);
-    let DeviceKind::Nic(nic) = &device.kind else { return device.flat() };
-    match nic.interfaces.get(port.port as usize) {
-        Some(name) => name_for_link_type(fabric, name, port.port),
-        None if nic.ports.len() > 1 => format!("{}p{}", device.flat(), port.port),
-        None => device.flat(),
-    }
-}
-
-/// The name of a dual-protocol port depends on its mode: `ibp24s0` is `enp24s0np0` on Ethernet.
-fn name_for_link_type(fabric: &Fabric, name: &str, port: u8) -> String {
-    match name.strip_prefix("ibp").filter(|_| !fabric.is_infiniband()) {
-        Some(slot) => format!("enp{slot}np{port}"),
-        None => name.to_owned(),
-    }
+    let function = Function { design, fabric, port, plane: 0 };
+    if fabric.device_planes() > 1 { function.name_of_port() } else { function.interface() }
 }
 
 /// Returns the Linux interface name of a port on one plane of a fabric.
 pub fn port_interface(design: &Design, fabric: &Fabric, port: PortRef, plane: u8) -> String {
-    let name = interface(design, fabric, port);
-    if fabric.device_planes() > 1 { format!("{name}p{plane}") } else { name }
+    Function { design, fabric, port, plane }.interface()
 }
 
 /// The n-th address of a range.

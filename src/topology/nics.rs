@@ -5,15 +5,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::addresses::{pods_own_addresses, port_interface, serves_storage};
-use super::device_of;
 pub use super::mac_table::COLUMNS;
 use super::mac_table::MacTable;
 use crate::base::compact::IntoMap as _;
 use crate::base::names::{list_of, nearest};
 use crate::base::{FileId, Span, Table, sheet};
+use crate::design::devices::identity::{Function, PortIdentity, renames_ports};
+use crate::design::devices::layouts::Selector;
 use crate::design::{
-    Design, DeviceKind, Existing, Fabric, FabricId, FabricWord, Host, HostId, Nic, PoolId, PortRef,
-    TableFault,
+    Design, Existing, Fabric, FabricId, FabricWord, Host, HostId, PoolId, PortRef, TableFault,
 };
 
 /// Returns the path of a design's MAC address table, such as `cluster.nics.csv`.
@@ -75,28 +75,40 @@ fn unnamed_on(
 ) -> impl Iterator<Item = (FabricId, PortRef)> {
     let fabric = &design.fabrics[id];
     let numbered = design.networks.iter().any(|network| network.fabric == id);
-    // An InfiniBand port needs a network interface only if the host has an IP address on it.
+    // An InfiniBand port needs a network interface only for an IP address or for a selector.
     let is_interface = move |port: &&PortRef| {
         !fabric.is_infiniband()
+            || pools[port.host].is_some_and(|pool| is_named_for_pods(design, pool, id, **port))
             || numbered && !pods_own_addresses(design, id, pools[port.host])
             || design.networks.iter().any(|network| {
                 network.fabric == id && serves_storage(design, network, pools[port.host])
             })
     };
     let ports = fabric_ports(fabric).filter(is_interface);
-    let unnamed = ports.filter(move |port| has_no_name(design, **port));
+    let unnamed = ports.filter(move |port| has_no_name(design, fabric, **port));
     unnamed.map(move |port| (id, *port))
 }
 
-fn has_no_name(design: &Design, port: PortRef) -> bool {
-    nic(design, port).is_some_and(|nic| nic.interfaces.get(port.port as usize).is_none())
+fn has_no_name(design: &Design, fabric: &Fabric, port: PortRef) -> bool {
+    let function = |plane| Function { design, fabric, port, plane };
+    let mut planes = 0..fabric.device_planes().max(1) as u8;
+    function(0).nic().is_some() && planes.any(|plane| !function(plane).has_declared_name())
 }
 
-fn nic(design: &Design, port: PortRef) -> Option<&Nic> {
-    match &device_of(design, port).kind {
-        DeviceKind::Nic(nic) => Some(nic),
-        _ => None,
+/// Whether a host file must rename a port, because the pool's selector has its name.
+pub(crate) fn is_named_for_pods(
+    design: &Design,
+    pool: PoolId,
+    id: FabricId,
+    port: PortRef,
+) -> bool {
+    let Some(rdma) = &design.pools[pool].rdma else { return false };
+    let fabric = &design.fabrics[id];
+    if !rdma.fabrics.contains(&id) || !renames_ports(design) || !has_no_name(design, fabric, port) {
+        return false;
     }
+    let identity = PortIdentity::of(design, fabric, port, 0);
+    matches!(Selector::of(&identity, rdma.mode), Selector::Interface(_))
 }
 
 /// Returns the port's interface on each plane of a fabric.
@@ -130,6 +142,16 @@ fn is_mac(digits: &str) -> bool {
     matches!(digits.len(), 12 | 40)
         && digits.bytes().all(|b| b.is_ascii_hexdigit())
         && digits.bytes().any(|b| b != b'0')
+}
+
+/// The last 8 of the 20 bytes of an InfiniBand address. The others can change between boots.
+pub(crate) fn port_guid(mac: &str) -> Option<&str> {
+    mac.get(3 * 12..)
+}
+
+/// The part of an address that identifies its port.
+fn stable_part(mac: &str) -> String {
+    port_guid(mac).unwrap_or(mac).to_owned()
 }
 
 fn in_pairs(digits: &str) -> String {
@@ -219,7 +241,9 @@ impl DeclaredMacs {
         self.check_port(host, port, at)?;
         let help =
             "give each port a unique MAC address; in a host array, use `{index}` in the address";
-        match self.taken.insert(mac.clone(), format!("port `{1}` of host `{0}`", host.name, port.1))
+        match self
+            .taken
+            .insert(stable_part(&mac), format!("port `{1}` of host `{0}`", host.name, port.1))
         {
             // A duplicate `mac` field is reported separately, with both locations.
             Some(other) if single_mac.is_none() => Err(duplicate_mac(at, &mac, &other, help)),
@@ -387,8 +411,8 @@ impl<'a> TableReader<'a> {
 
     /// Records `mac` for `port` and returns the port that already uses it, if any.
     fn conflicting_port(&mut self, mac: &str, port: String) -> Option<String> {
-        let declared = self.taken.get(mac).filter(|other| **other != port).cloned();
-        self.listed.insert(mac.to_owned(), port).or(declared)
+        let declared = self.taken.get(&stable_part(mac)).filter(|other| **other != port).cloned();
+        self.listed.insert(stable_part(mac), port).or(declared)
     }
 }
 

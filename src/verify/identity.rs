@@ -6,11 +6,13 @@ use crate::Compilation;
 use crate::base::names::{device, device_key};
 use crate::base::sheet::key;
 use crate::base::{FileId, Id};
+use crate::design::devices::identity::{Naming, PortIdentity};
 use crate::design::{DeviceKind, HostId, PortRef, RackId};
 use crate::evidence::Observed;
 use crate::evidence::facts::{Endpoint, Fact, Value};
 use crate::topology::cables::place;
 use crate::topology::fabric::as_built::spelling;
+use crate::topology::nics::port_guid;
 use crate::topology::{End, Switch, addresses, names};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -130,12 +132,16 @@ struct SystemPort {
     system: usize,
     device: u16,
     port: u8,
+    plane: u8,
+    /// A pool can give the ports of a system other names.
+    pool: Option<crate::design::PoolId>,
 }
 
 impl SystemPort {
-    fn new(c: &Compilation, port: PortRef) -> Self {
+    fn new(c: &Compilation, link: usize, port: PortRef) -> Self {
         let system = c.design.hosts[port.host].system.id.index();
-        Self { system, device: port.device, port: port.port }
+        let (plane, pool) = (c.topology.links[link].plane, c.nodes.pool_of_host[port.host]);
+        Self { system, device: port.device, port: port.port, plane, pool }
     }
 }
 
@@ -188,7 +194,7 @@ impl<'a> Identity<'a> {
                 }
                 if let End::Host(port) = plug.end(c) {
                     self.aliases
-                        .entry(SystemPort::new(c, port))
+                        .entry(SystemPort::new(c, link, port))
                         .or_insert_with(|| aliases(c, link, port));
                 }
             }
@@ -277,9 +283,11 @@ impl<'a> Identity<'a> {
 
         for plug in self.plugs_of(Device::Host(host)) {
             let End::Host(port) = plug.end(self.c) else { continue };
-            let aliases = &self.aliases[&SystemPort::new(self.c, port)];
+            let aliases = &self.aliases[&SystemPort::new(self.c, plug.link, port)];
             if aliases.contains(&name)
-                || macs.iter().any(|(owner, mac)| key(mac) == name && aliases.contains(&key(owner)))
+                || macs.iter().any(|(owner, mac)| {
+                    is_same_address(mac, &name) && aliases.contains(&key(owner))
+                })
             {
                 return Some(*plug);
             }
@@ -345,17 +353,32 @@ fn devices_by_name(c: &Compilation, renamed: &[(String, String)]) -> FxHashMap<S
 /// The cage, NIC, interface and RDMA device names of a port.
 fn aliases(c: &Compilation, link: usize, port: PortRef) -> Vec<String> {
     let system = &c.design.hosts[port.host].system;
-    let fabric = c.topology.links[link].fabric();
-    let interface = addresses::interface(&c.design, &c.design.fabrics[fabric], port);
-    let mut out = vec![names::host_port(system, port), names::device_port(system, port), interface];
-    let DeviceKind::Nic(nic) = &system.devices[port.device as usize].kind else { return out };
+    let link = &c.topology.links[link];
+    let fabric = &c.design.fabrics[link.fabric()];
+    let plane = if fabric.device_planes() > 1 { link.plane } else { 0 };
+    let identity = PortIdentity::of(&c.design, fabric, port, plane);
 
-    if let Some(rdma) = nic.devices.get(port.port as usize) {
-        out.extend(old_description(rdma));
-        out.push(rdma.clone());
+    let mut out =
+        vec![names::host_port(system, port), names::device_port(system, port), identity.interface];
+    let DeviceKind::Nic(nic) = &system.devices[port.device as usize].kind else { return out };
+    out.extend(identity.pci_address);
+
+    // The name of a port that is split into planes stays with its first function.
+    let of_port = || nic.devices.get(port.port as usize).cloned();
+    if identity.naming != Naming::Declared {
+        out.push(addresses::interface(&c.design, fabric, port));
+    }
+    if let Some(rdma) = identity.rdma_device.or_else(of_port) {
+        out.extend(old_description(&rdma));
+        out.push(rdma);
     }
 
     out.iter().map(|name| key(name)).collect()
+}
+
+/// Whether the key `name` is this MAC address, or ends in the same InfiniBand port GUID.
+fn is_same_address(mac: &str, name: &str) -> bool {
+    port_guid(mac).map_or_else(|| key(mac) == name, |guid| name.ends_with(&key(guid)))
 }
 
 /// Older drivers describe `mlx5_0` as `HCA-1`.

@@ -4,7 +4,9 @@
 
 mod agents;
 mod gpus;
+pub(crate) mod identity;
 mod labels;
+pub(crate) mod layouts;
 mod ports;
 pub mod support;
 

@@ -1,18 +1,17 @@
 //! How the RDMA ports of a pool reach its pods.
 
-use crate::design::{
-    Defaults, Design, DeviceKind, Fabric, HostId, Nic, Os, Pool, PoolRdma, PortRef, Rdma, System,
-};
+use super::identity::pci_address;
+use super::layouts::{Layout, Rail};
+use crate::design::{Defaults, Design, Fabric, Nic, Os, Pool, PoolRdma, Rdma, System};
 
-/// The RDMA ports of one pool.
+/// The RDMA ports of one kind of host in a pool.
 #[derive(Clone, Copy)]
 pub struct Ports<'a> {
     pub(super) design: &'a Design,
     pub pool: &'a Pool,
     pub mode: Rdma,
     settings: &'a PoolRdma,
-    /// The hosts of a pool have the same rails, so the first stands for all.
-    host: HostId,
+    pub(crate) layout: &'a Layout,
 }
 
 /// The CNI plugins that add one rail to a pod.
@@ -59,6 +58,7 @@ impl Chain {
 }
 
 /// The rail cards of one model, as the NIC Configuration Operator selects them.
+#[derive(PartialEq)]
 pub enum Cards {
     /// Every card of the model is a rail.
     All,
@@ -66,17 +66,26 @@ pub enum Cards {
 }
 
 impl<'a> Ports<'a> {
+    /// The pool's original server model. Use [`Self::each`] for facts about hardware.
     pub fn of(design: &'a Design, pool: &'a Pool) -> Option<Self> {
+        Self::each(design, pool).next()
+    }
+
+    pub(super) fn with(design: &'a Design, pool: &'a Pool, layout: &'a Layout) -> Option<Self> {
         let settings = pool.rdma.as_ref()?;
-        Some(Self { design, pool, mode: settings.mode, settings, host: *pool.hosts.first()? })
+        Some(Self { design, pool, mode: settings.mode, settings, layout })
+    }
+
+    pub fn each(design: &'a Design, pool: &'a Pool) -> impl Iterator<Item = Self> {
+        design.layouts.of(pool).iter().filter_map(move |layout| Self::with(design, pool, layout))
     }
 
     pub fn all(design: &'a Design) -> impl Iterator<Item = Self> {
-        design.pools.iter().filter_map(|pool| Self::of(design, pool))
+        design.pools.iter().flat_map(|pool| Self::each(design, pool))
     }
 
     pub fn system(self) -> &'a System {
-        &self.design.hosts[self.host].system
+        &self.design.hosts[self.layout.hosts[0]].system
     }
 
     pub fn fabrics(self) -> impl Iterator<Item = &'a Fabric> {
@@ -102,21 +111,13 @@ impl<'a> Ports<'a> {
         self.fabrics().any(|fabric| fabric.congestion().is_some())
     }
 
-    /// The port and the card of each rail.
-    pub fn rails(self) -> Vec<(PortRef, &'a Nic)> {
-        let mut rails = Vec::new();
-        for port in
-            self.fabrics().flat_map(|fabric| &fabric.attach).filter(|port| port.host == self.host)
-        {
-            if let DeviceKind::Nic(nic) = &self.system().devices[port.device as usize].kind {
-                rails.push((*port, &**nic));
-            }
-        }
-        rails
+    /// Each rail with its card.
+    pub(crate) fn rails(self) -> Vec<(&'a Rail, &'a Nic)> {
+        self.layout.rails.iter().filter_map(|rail| Some((rail, rail.nic(self.design)?))).collect()
     }
 
     /// Whether only the NIC Configuration Operator can set PFC, because the hosts run no scripts.
-    fn lacks_pfc_script(self) -> bool {
+    pub(super) fn lacks_pfc_script(self) -> bool {
         matches!(self.design.cluster.os, Os::Talos | Os::Rhcos)
             && self.mode.by_network_operator()
             && self.is_lossless_ethernet()
@@ -147,15 +148,18 @@ impl<'a> Ports<'a> {
         let mut rails = self.rails();
         rails.retain(|(_, nic)| is_alike(nic));
 
-        let is_rail = |device: u16| rails.iter().any(|(port, _)| port.device == device);
+        let is_rail = |device: u16| rails.iter().any(|(rail, _)| rail.port.device == device);
         if self.system().nics().all(|(device, _, nic)| !is_alike(nic) || is_rail(device)) {
             return Some(Cards::All);
         }
 
-        let addresses = rails
-            .iter()
-            .map(|(port, nic)| Some(nic.address.get(port.port as usize)?.to_lowercase()));
-        addresses.collect::<Option<_>>().map(Cards::At)
+        let mut addresses = Vec::new();
+        for (rail, nic) in rails.iter().filter(|(rail, _)| rail.plane.unwrap_or(0) == 0) {
+            // The address of a whole port is enough to find its card.
+            let of_port = || pci_address(nic.address.get(usize::from(rail.port.port))?);
+            addresses.push(rail.identity.pci_address.clone().or_else(of_port)?);
+        }
+        Some(Cards::At(addresses))
     }
 
     /// On B200, B300 and GB200 systems, a reboot alone does not load new NIC settings. Source:

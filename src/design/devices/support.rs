@@ -40,10 +40,8 @@ impl Ports<'_> {
         }
     }
 
-    /// The address of a port that is split into planes names only its first function.
     pub fn has_pci_addresses(self) -> bool {
-        self.rails().iter().all(|(port, nic)| nic.address.len() > port.port as usize)
-            && self.fabrics().all(|fabric| fabric.device_planes() <= 1)
+        self.layout.rails.iter().all(|rail| rail.identity.pci_address.is_some())
     }
 
     pub fn obstacle(self) -> Option<Obstacle> {

@@ -11,6 +11,7 @@ use super::super::{Artifacts, Content};
 use super::{HostFile, Target, document, kernel_arguments, netplan};
 use crate::Compilation;
 use crate::design::{HostId, Pool};
+use crate::topology::nics::port_guid;
 
 /// Writes the Butane files for a pool and its hosts.
 pub(super) fn lower(c: &Compilation, pool: &Pool, files: &[HostFile], artifacts: &mut Artifacts) {
@@ -88,8 +89,13 @@ pub fn unit(path: &str, script: &str) -> String {
 fn machine(c: &Compilation, pool: &Pool, host: HostId) -> Document {
     let name = &c.design.hosts[host].name;
     let mut files = vec![file("/etc/hostname", 0o644, name)];
-    let units =
-        netplan::network_of_host(c, host).map(|network| networkd(&network)).unwrap_or_default();
+    let network = netplan::network_of_host(c, host);
+    let rules = String::from_iter(network.iter().flat_map(links).filter_map(infiniband_rule));
+    if !rules.is_empty() {
+        files.push(file("/etc/udev/rules.d/70-aic-infiniband.rules", 0o644, &rules));
+    }
+
+    let units = network.as_ref().map(networkd).unwrap_or_default();
     files.extend(
         units.iter().map(|(name, text)| file(&format!("/etc/systemd/network/{name}"), 0o644, text)),
     );
@@ -110,12 +116,22 @@ fn machine(c: &Compilation, pool: &Pool, host: HostId) -> Document {
 fn networkd(network: &Network) -> BTreeMap<String, String> {
     let mut out = BTreeMap::new();
     for (name, link) in links(network) {
-        let port = link.r#match.as_ref();
+        let port = link.r#match.as_ref().filter(|port| port_guid(&port.macaddress).is_none());
         out.extend(port.map(|port| (format!("10-{name}.link"), link_file(port, name))));
         out.insert(format!("20-{name}.network"), interface(network, name, link));
         out.extend(device(name, link).map(|device| (format!("10-{name}.netdev"), device)));
     }
     out
+}
+
+/// Names an InfiniBand port by its GUID. A child interface has the same GUID, but another index.
+fn infiniband_rule((name, link): (&String, &Link)) -> Option<String> {
+    let guid = port_guid(&link.r#match.as_ref()?.macaddress)?;
+    Some(format!(
+        "ACTION==\"add\", SUBSYSTEM==\"net\", ATTR{{type}}==\"32\", ATTR{{address}}==\"?*:{guid}\", \
+        TEST!=\"device/physfn\", PROGRAM==\"/usr/bin/test $attr{{ifindex}} = $attr{{iflink}}\", \
+        NAME=\"{name}\"\n"
+    ))
 }
 
 /// The `.link` file that names a port by its MAC address.

@@ -26,7 +26,7 @@ use crate::design::{
     DeviceKind, Family, GpuVendor, HostId, HugePages, Iommu, Ipam, Network, NetworkId, Nic, Pool,
     PoolId, PoolRole, PortRef, Rdma, System,
 };
-use crate::nodes::resources::{RailPort, rail_ports};
+use crate::nodes::resources::RailPort;
 
 /// A file to install on each host in a pool.
 pub struct HostFile {
@@ -177,7 +177,8 @@ fn user_files(c: &Compilation, pool: &Pool) -> Vec<HostFile> {
 /// The kernel modules that a device plugin needs to detect NVIDIA RDMA devices.
 fn modules(c: &Compilation, pool: &Pool) -> Option<HostFile> {
     pool.rdma.as_ref().filter(|rdma| rdma.mode.by_network_operator())?;
-    let ports = rail_ports(&c.design, pool, *pool.hosts.first()?);
+    let rails = c.design.layouts.of(pool).iter().flat_map(|layout| &layout.rails);
+    let ports = Vec::from_iter(rails.map(RailPort::of));
     let path = "/etc/modules-load.d/90-aic.conf";
     let text = format!(
         "# {path}: a device without one of these is left out by the device plugin (\"missing RDMA \

@@ -8,8 +8,9 @@ use super::super::object::Document;
 use super::document;
 use crate::Compilation;
 use crate::base::parallel;
-use crate::design::{Addressing, Design, FabricId, HostId, Pool};
-use crate::topology::addresses::{Address, interface};
+use crate::design::{Addressing, Design, Fabric, FabricId, HostId, Pool, PoolId, PortRef};
+use crate::topology::addresses::{Address, interface, port_interface};
+use crate::topology::nics::is_named_for_pods;
 
 /// Builds one document per host, with bonds for fabric ports and VLANs for networks.
 pub fn netplan(c: &Compilation, pool: &Pool) -> Vec<Document> {
@@ -26,7 +27,10 @@ pub fn documents(c: &Compilation, hosts: &[HostId]) -> Vec<Document> {
 
 fn host_document(c: &Compilation, host: HostId) -> Option<Document> {
     let network = network_of_host(c, host)?;
-    let comment = "install as /etc/netplan/10-aic.yaml, mode 0600";
+    let comment = match network.ethernets.iter().flatten().any(|(_, port)| port.is_infiniband) {
+        true => "install with `aic-host network`, which also names the InfiniBand ports",
+        false => "install as /etc/netplan/10-aic.yaml, mode 0600",
+    };
     Some(document(c, host, &Netplan { network }, comment))
 }
 
@@ -47,8 +51,8 @@ pub fn network_of_host(c: &Compilation, host: HostId) -> Option<Network> {
             port.is_infiniband = c.design.fabrics[fabric].is_infiniband();
         }
     }
-    for fabric in pod_fabrics(&c.design, host) {
-        links.bring_up_all(c, host, fabric);
+    if let Some(pool) = c.nodes.pool_of_host[host] {
+        links.add_rails(c, pool, host);
     }
     links.match_by_mac(&c.design.hosts[host].macs);
     links.network()
@@ -69,16 +73,16 @@ fn unaddressed(mtu: i64) -> Link {
     Link { dhcp4: Some(false), dhcp6: Some(false), mtu: Some(mtu), ..Default::default() }
 }
 
-/// The Ethernet fabrics whose ports are used by pods. The host sets their names and MTU.
-fn pod_fabrics(design: &Design, host: HostId) -> impl Iterator<Item = FabricId> {
-    let shared = design.pools.iter().filter_map(move |pool| {
-        let rdma = pool
-            .rdma
-            .as_ref()
-            .filter(|rdma| rdma.fabrics.iter().any(|id| design.fabrics[*id].is_ethernet()))?;
-        (rdma.mode.by_network_operator() && pool.hosts.contains(&host)).then_some(rdma)
-    });
-    shared.flat_map(|rdma| &rdma.fabrics).copied().filter(|id| design.fabrics[*id].is_ethernet())
+/// The subnet manager sets the MTU of such a port, and can start after the host.
+fn infiniband_rail() -> Link {
+    Link {
+        is_infiniband: true,
+        infiniband_mode: Some("datagram"),
+        optional: Some(true),
+        accept_ra: Some(false),
+        mtu: None,
+        ..unaddressed(0)
+    }
 }
 
 impl Links {
@@ -128,14 +132,28 @@ impl Links {
         self.ethernets.entry(port).or_insert_with(link);
     }
 
-    fn bring_up_all(&mut self, c: &Compilation, host: HostId, fabric: FabricId) {
-        let spec = &c.design.fabrics[fabric];
-        for port in c.topology.ports_of_host(fabric, host) {
-            for plane in 0..spec.device_planes().max(1) as u8 {
-                self.bring_up(
-                    crate::topology::addresses::port_interface(&c.design, spec, *port, plane),
-                    spec.mtu,
-                );
+    /// Adds the ports that pods use. The host sets their names, and on Ethernet their MTU.
+    fn add_rails(&mut self, c: &Compilation, pool: PoolId, host: HostId) {
+        let Some(rdma) = &c.design.pools[pool].rdma else { return };
+        for id in &rdma.fabrics {
+            let fabric = &c.design.fabrics[*id];
+            let needs_mtu = fabric.is_ethernet() && rdma.mode.by_network_operator();
+
+            for port in c.topology.ports_of_host(*id, host) {
+                if needs_mtu || is_named_for_pods(&c.design, pool, *id, *port) {
+                    self.add_rail(&c.design, fabric, *port);
+                }
+            }
+        }
+    }
+
+    fn add_rail(&mut self, design: &Design, fabric: &Fabric, port: PortRef) {
+        for plane in 0..fabric.device_planes().max(1) as u8 {
+            let name = port_interface(design, fabric, port, plane);
+            if fabric.is_infiniband() {
+                self.ethernets.entry(name).or_insert_with(infiniband_rail);
+            } else {
+                self.bring_up(name, fabric.mtu);
             }
         }
     }

@@ -3,10 +3,11 @@
 use std::fmt::Write as _;
 
 use super::super::network::host_port;
-use super::nic;
 use crate::Compilation;
-use crate::design::{Family, GpuVendor, HostId, Nic, Pool, PortRef, Runtime};
-use crate::nodes::resources::{RailPort, rail_ports};
+use crate::design::devices::Ports;
+use crate::design::devices::identity::{Naming, PortIdentity};
+use crate::design::devices::layouts::Rail;
+use crate::design::{Family, GpuVendor, Pool, PortRef, Runtime};
 
 /// The requirements for the host images. `software` names what the install steps download.
 pub fn prerequisites(c: &Compilation, software: &str) -> String {
@@ -35,17 +36,14 @@ pub fn prerequisites(c: &Compilation, software: &str) -> String {
 
 /// The ports of each system that has RDMA.
 pub fn rails(c: &Compilation) -> String {
-    let mut out = String::new();
-    let mut seen: Vec<&str> = Vec::new();
-    for pool in c.design.pools.iter().filter(|p| p.rdma.is_some()) {
-        let Some(host) = pool.hosts.first().copied() else { continue };
-        let system = &c.design.hosts[host].system;
-        if !seen.contains(&system.name.as_str()) {
-            seen.push(&system.name);
-            out += &port_table(c, pool, host);
+    let mut tables: Vec<String> = Vec::new();
+    for ports in Ports::all(&c.design) {
+        let table = port_table(c, ports);
+        if !tables.contains(&table) {
+            tables.push(table);
         }
     }
-    out
+    tables.concat()
 }
 
 /// The software that a pool's hosts need and that no operator in the bundle installs.
@@ -94,45 +92,39 @@ fn pool_prerequisites(c: &Compilation, pool: &Pool) -> Vec<String> {
 }
 
 /// A table of all names for each rail. RDMA devices and chassis ports are not in rail order.
-fn port_table(c: &Compilation, pool: &Pool, host: HostId) -> String {
-    let ports = rail_ports(&c.design, pool, host);
-    let rails = || ports.chunk_by(|a, b| a.rail == b.rail);
+fn port_table(c: &Compilation, ports: Ports) -> String {
+    let rails = &ports.layout.rails;
     let mut out = format!(
         "\n## Rails of {}\n\n| Rail | Nearest GPU | Path to GPU | NUMA node | RDMA device | Linux \
         interface | PCI address | Chassis port |\n|---|---|---|---|---|---|---|---|\n",
-        c.design.hosts[host].system.name
+        ports.system().name
     );
-    out.extend(rails().filter_map(|planes| rail(c, planes)));
-    if rails()
-        .any(|planes| nic(c, planes[0].port).is_some_and(|nic| has_assigned_name(nic, planes)))
-    {
-        out +=
-            "\n\\* The bundle assigns this name, because the kernel's default name is unknown.\n";
+    out.extend(rails.chunk_by(|a, b| a.index == b.index).map(|planes| row(c, planes)));
+    if rails.iter().any(|rail| rail.identity.naming == Naming::Assigned) {
+        out += "\n\\* The network configuration assigns this name to the port with the MAC address \
+            in `nics.csv`.\n";
     }
     out
 }
 
-/// Whether the bundle assigns the port's Linux interface name.
-fn has_assigned_name(nic: &Nic, planes: &[RailPort]) -> bool {
-    planes.len() > 1 || nic.interfaces.get(planes[0].port.port as usize).is_none()
-}
-
 /// The table row for a rail, given its port on each plane.
-fn rail(c: &Compilation, planes: &[RailPort]) -> Option<String> {
-    let RailPort { rail, port, .. } = planes[0];
-    let nic = nic(c, port)?;
-    let named = |names: &[String]| or_dash(names.get(port.port as usize).map(|n| format!("`{n}`")));
-    let linux: Vec<String> =
-        planes.iter().map(|port| format!("`{}`", port.interface(&c.design))).collect();
-    Some(format!(
-        "| {rail} | {} | {} | {}{} | {} | {} |\n",
-        affinity_cells(c, port),
-        named(&nic.devices),
-        linux.join(", "),
-        if has_assigned_name(nic, planes) { " *" } else { "" },
-        named(&nic.address),
-        host_port(c, port),
-    ))
+fn row(c: &Compilation, planes: &[Rail]) -> String {
+    let cell = |name_of: fn(&PortIdentity) -> Option<&String>| {
+        let names = planes.iter().map(|rail| Some(format!("`{}`", name_of(&rail.identity)?)));
+        or_dash(names.collect::<Option<Vec<_>>>().map(|names| names.join(", ")))
+    };
+
+    let rail = &planes[0];
+    format!(
+        "| {} | {} | {} | {}{} | {} | {} |\n",
+        rail.index,
+        affinity_cells(c, rail.port),
+        cell(|port| port.rdma_device.as_ref()),
+        cell(|port| (port.naming != Naming::Unknown).then_some(&port.interface)),
+        if rail.identity.naming == Naming::Assigned { " *" } else { "" },
+        cell(|port| port.pci_address.as_ref()),
+        host_port(c, rail.port),
+    )
 }
 
 fn or_dash(value: Option<String>) -> String {

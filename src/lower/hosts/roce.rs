@@ -3,8 +3,9 @@
 use super::{HostFile, nic};
 use crate::Compilation;
 use crate::base::escape::shell_word;
+use crate::design::devices::layouts::{Layout, Rail};
 use crate::design::{Congestion, Pool};
-use crate::nodes::resources::{RailPort, holds_firmware, rail_ports};
+use crate::nodes::resources::holds_firmware;
 
 const HEAD: &str = "#!/bin/sh\n# RoCE as the switches run it (network/switches): packets are \
     sorted by DSCP, one priority is paused, RDMA carries the mark.\n\
@@ -19,18 +20,48 @@ pub(super) fn script(c: &Compilation, pool: &Pool) -> Option<HostFile> {
     (!commands.is_empty()).then(|| HostFile::boot("roce.sh", HEAD.to_owned() + &commands))
 }
 
+/// If the server models of the pool differ, a host finds its own by the interfaces that it has. A
+/// list of host names would change the script of all hosts whenever one is added.
 fn commands(c: &Compilation, pool: &Pool) -> String {
-    let rails = rail_ports(&c.design, pool, pool.hosts[0]);
-    rails.iter().filter_map(|rail| settings(c, rail)).collect()
+    let of_layout = |layout: &Layout, trusts_names: bool| -> String {
+        layout.rails.iter().filter_map(|rail| settings(c, rail, trusts_names)).collect()
+    };
+
+    let mut layouts = Vec::from_iter(c.design.layouts.of(pool));
+    layouts.retain(|layout| !layout.rails.is_empty());
+    for trusts_names in [true, false] {
+        let mut variants = Vec::from_iter(layouts.iter().map(|own| of_layout(own, trusts_names)));
+        variants.dedup();
+        if variants.len() <= 1 {
+            return variants.concat();
+        }
+    }
+
+    let mut out = String::from(HAS_PORTS);
+    layouts.sort_by_key(|layout| std::cmp::Reverse(layout.rails.len()));
+    for layout in layouts {
+        let names = Vec::from_iter(layout.rails.iter().map(|r| shell_word(&r.identity.interface)));
+        out += &format!("\nif has_ports {}; then\n", names.join(" "));
+        out.extend(of_layout(layout, false).lines().map(|line| format!("  {line}\n")));
+        out += "  exit\nfi\n";
+    }
+    out + "\necho 'roce.sh: this host lacks a rail interface; see hosts/README.md' >&2\nexit 1\n"
 }
 
-/// The commands for a port.
-fn settings(c: &Compilation, rail: &RailPort) -> Option<String> {
+const HAS_PORTS: &str = "\nhas_ports() {\n  for port; do\n    \
+    [ -e \"/sys/class/net/$port\" ] || return 1\n  done\n}\n";
+
+/// The commands for a port. Unless `trusts_names` is set, they look up the RDMA device in sysfs.
+fn settings(c: &Compilation, rail: &Rail, trusts_names: bool) -> Option<String> {
     let congestion = c.design.fabrics[rail.fabric].congestion()?;
     nic(c, rail.port).filter(|nic| nic.has_nvidia_tools())?;
-    let name = rail.interface(&c.design);
-    let name = shell_word(&name);
-    let mut out = qos_commands(congestion, &name, &device(c, rail, &name));
+    let name = shell_word(&rail.identity.interface);
+    let device = match rail.identity.rdma_device.as_ref().filter(|_| trusts_names) {
+        Some(device) => shell_word(device).into_owned(),
+        None => format!("\"$(basename /sys/class/net/{name}/device/infiniband/*)\""),
+    };
+
+    let mut out = qos_commands(congestion, &name, &device);
     if congestion.ecn {
         out += &ecn_commands(congestion.pfc_priority, &name);
     }
@@ -60,17 +91,4 @@ fn ecn_commands(priority: i64, name: &str) -> String {
         "echo 1 > /sys/class/net/{name}/ecn/roce_np/enable/{priority}\n\
         echo 1 > /sys/class/net/{name}/ecn/roce_rp/enable/{priority}\n"
     )
-}
-
-/// The RDMA device name of a port, or a sysfs lookup if the system does not declare it.
-fn device(c: &Compilation, rail: &RailPort, interface: &str) -> String {
-    match known_device(c, rail) {
-        Some(name) => shell_word(name).into_owned(),
-        None => format!("\"$(basename /sys/class/net/{interface}/device/infiniband/*)\""),
-    }
-}
-
-fn known_device<'a>(c: &'a Compilation, rail: &RailPort) -> Option<&'a String> {
-    let nic = nic(c, rail.port).filter(|_| rail.plane.is_none())?;
-    nic.devices.get(rail.port.port as usize)
 }

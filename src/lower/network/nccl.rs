@@ -7,6 +7,7 @@
 use std::ops::RangeInclusive;
 
 use crate::base::quantity::to_f64;
+use crate::design::devices::identity::pci_address;
 use crate::design::{
     Architecture, Cpu, DeviceKind, Gpu, Link, LinkMedium, Nic, SwitchedLink, System,
 };
@@ -170,10 +171,12 @@ impl Writer<'_> {
     }
 
     fn address(&self, device: u16) -> String {
-        match self.kind(device) {
-            DeviceKind::Nic(nic) if !nic.address.is_empty() => nic.address[0].clone(),
-            _ => format!("ffff:{:02x}:{device:02x}.0", self.graph.numa(device).unwrap_or(255)),
+        if let DeviceKind::Nic(nic) = self.kind(device)
+            && let Some(address) = nic.address.first().and_then(|text| pci_address(text))
+        {
+            return address;
         }
+        format!("ffff:{:02x}:{device:02x}.0", self.graph.numa(device).unwrap_or(255))
     }
 }
 

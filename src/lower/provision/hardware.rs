@@ -7,7 +7,9 @@ use serde::Serialize;
 use super::super::Artifacts;
 use super::super::hosts::kubelet::Kubelet;
 use crate::Compilation;
+use crate::design::devices::Ports;
 use crate::design::{DeviceKind, Existing, GpuVendor, HostId, Manager, NumaPolicy, Pool, PoolId};
+use crate::lower::plan::rails::PlannedPort;
 
 #[derive(Debug, Serialize)]
 pub(super) struct Hardware {
@@ -25,6 +27,11 @@ pub(super) struct Hardware {
     gpu_vendor: &'static str,
     gpu_driver: Option<GpuDriver>,
     disks: Vec<Disks>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    rails: Vec<PlannedPort>,
+    /// The InfiniBand ports with a host address, which look like Ethernet ports in netplan.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    infiniband_interfaces: Vec<String>,
     /// Vendor programs that the boot scripts call.
     programs: &'static [&'static str],
 }
@@ -86,6 +93,10 @@ fn of_host(c: &Compilation, id: PoolId, host: HostId, artifacts: &Artifacts) -> 
         },
         gpu_driver: gpu_driver(c, pool),
         disks: disks(c, host),
+        infiniband_interfaces: infiniband_interfaces(c, host),
+        rails: Ports::each(&c.design, pool)
+            .find(|ports| ports.layout.hosts.contains(&host))
+            .map_or_else(Vec::new, |ports| PlannedPort::all(&c.design, ports)),
         programs: if has_roce { &["mlnx_qos", "cma_roce_tos"] } else { &[] },
     }
 }
@@ -122,4 +133,14 @@ fn disks(c: &Compilation, host: HostId) -> Vec<Disks> {
     // Required disks are matched first, because the boot disk can have the same size.
     let (required, others): (Vec<_>, Vec<_>) = groups.partition(|disks| disks.required);
     required.into_iter().chain(others).collect()
+}
+
+fn infiniband_interfaces(c: &Compilation, host: HostId) -> Vec<String> {
+    let mut names = Vec::new();
+    for address in c.topology.addresses_of_host(host) {
+        if c.design.fabrics[c.design.networks[address.network].fabric].is_infiniband() {
+            names.push(address.interface.clone());
+        }
+    }
+    names
 }

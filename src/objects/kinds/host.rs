@@ -22,6 +22,10 @@ parts! {
         /// The interface name to assign to the port.
         #[serde(rename = "set-name")]
         set_name: Option<String>,
+        #[serde(rename = "infiniband-mode")]
+        infiniband_mode: Option<&'static str>,
+        /// Whether the boot continues while the link is down.
+        optional: Option<bool>,
         id: Option<i64>,
         link: Option<String>,
         dhcp4: Option<bool>,

@@ -3,8 +3,7 @@
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{
-    DeviceKind, Distribution, Edit, Fabric, FabricId, Network, NetworkId, Pool, Rdma, ShapeWord,
-    SwitchOs,
+    Distribution, Edit, Fabric, FabricId, Network, NetworkId, Pool, Rdma, ShapeWord, SwitchOs,
 };
 use crate::rules::addresses::{routed_help, spans_leaves};
 use crate::rules::checks::named_checks;
@@ -360,13 +359,10 @@ fn pod_rails(cx: &Context, id: FabricId, pool: &Pool, mode: Rdma) -> Option<Diag
 }
 
 fn manual_qos(cx: &Context, id: FabricId, pool: &Pool) -> Option<Diagnostic> {
-    let (congestion, host) = (cx.design.fabrics[id].congestion()?, *pool.hosts.first()?);
-    let nic = cx.topology.ports_of_host(id, host).iter().find_map(|port| {
-        match &cx.host(host).system.devices[usize::from(port.device)].kind {
-            DeviceKind::Nic(nic) if !nic.has_nvidia_tools() => Some(nic),
-            _ => None,
-        }
-    })?;
+    let congestion = cx.design.fabrics[id].congestion()?;
+    let rails = cx.design.layouts.of(pool).iter().flat_map(|layout| &layout.rails);
+    let mut nics = rails.filter(|rail| rail.fabric == id).filter_map(|rail| rail.nic(cx.design));
+    let nic = nics.find(|nic| !nic.has_nvidia_tools())?;
     let message = format!(
         "the bundle does not configure RoCE QoS on the `{}` NICs of pool `{}`",
         nic.name, pool.name

@@ -6,6 +6,7 @@ use rustc_hash::FxHashSet;
 use crate::base::names::{Grammar, dns_label_fault};
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::Cluster;
+use crate::design::devices::identity::pci_address;
 use crate::design::{Design, Mount, Nic, Pool, Queue, ServedPort, Storage, SystemRow, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
 
@@ -163,6 +164,14 @@ fn systems(design: &Design) -> impl Iterator<Item = &SystemRow> {
 
 fn device_names(system: &SystemRow) -> impl Iterator<Item = Diagnostic> {
     system.nics().filter_map(move |(.., nic)| {
+        if bad_device_name(nic).is_none() {
+            let address = nic.address.iter().find(|text| pci_address(text).is_none())?;
+            let help = "write the address as `lspci -D` prints it, such as `0000:1a:00.0`";
+            return Some(
+                invalid(system.span, address, "is not a PCI address", help).since("0.6.0"),
+            );
+        }
+
         let why = "is not a valid interface or device name: it must start with a letter and \
             contain at most 15 letters, digits, `-`, `_` or `.`";
         Some(invalid(

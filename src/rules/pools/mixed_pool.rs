@@ -22,10 +22,10 @@ fn check(cx: &Context, report: &mut Report) {
 
 fn mixed(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
     let first = cx.first_host(pool)?;
-    // One set of policies and NCCL settings configures the rails of all hosts.
+    // All pods request the same rails.
     let rails = |host: HostId| {
         let ports = rail_ports(cx.design, pool, host).into_iter();
-        Vec::from_iter(ports.map(|rail| (rail.fabric, rail.plane, rail.interface(cx.design))))
+        Vec::from_iter(ports.map(|rail| (rail.fabric, rail.plane)))
     };
 
     let mut systems = BTreeSet::new();

@@ -4,6 +4,7 @@ pub(super) mod nccl_env_conflict;
 pub(super) mod rail_without_network;
 pub(super) mod rdma_unattached;
 pub(super) mod training_without_rdma;
+pub(super) mod unidentified_rail;
 pub(super) mod unusable_rail;
 pub(super) mod virtual_functions;
 
@@ -17,4 +18,5 @@ pub static RULES: &[&Rule] = &[
     &nccl_env_conflict::RULE,
     &virtual_functions::RULE,
     &unusable_rail::RULE,
+    &unidentified_rail::RULE,
 ];

@@ -356,7 +356,7 @@ fn pool_alerts(input: &Input, pool: &Pool) -> Vec<Rule> {
     let mut rules = Vec::from_iter(alerts.node_gpus_missing());
     rules.extend(alerts.gpus_missing());
     rules.extend(alerts.rail_missing());
-    rules.extend(alerts.rail_slow());
+    rules.extend(alerts.slow_rails());
     rules.extend(alerts.ports());
     rules.extend(alerts.gpu_health());
     rules
@@ -476,11 +476,36 @@ impl<'a> PoolAlerts<'a> {
         Some((prefix(&ports.first()?.resource(d, mode)), per_port(mode)))
     }
 
+    /// One alert for each set of RDMA device names in the pool.
+    fn slow_rails(&self) -> Vec<Rule> {
+        let design = self.input.design();
+        let layouts = design.layouts.of(self.pool);
+        let groups = crate::design::group_hosts(&self.pool.hosts, |host| {
+            let system = design.hosts[host].system.id;
+            let layout =
+                layouts.iter().find(|own| design.hosts[own.hosts[0]].system.id == system)?;
+            Some(Vec::from_iter(layout.rails.iter().map(|rail| &rail.identity.rdma_device)))
+        });
+
+        let mut rules = Vec::new();
+        for mut group in groups {
+            group.hosts.retain(|host| design.is_in_service(*host));
+            let Some(host) = group.hosts.first() else { continue };
+            let own = PoolAlerts {
+                hosts: pattern(design, &group.hosts),
+                title: self.title.clone(),
+                ..*self
+            };
+            rules.extend(own.rail_slow(*host));
+        }
+        rules
+    }
+
     /// The alert for a link below its port speed, caused by a bad cable or by a switch port that
     /// negotiated a lower speed.
-    fn rail_slow(&self) -> Option<Rule> {
+    fn rail_slow(&self, host: HostId) -> Option<Rule> {
         let d = self.input.design();
-        let rails = resources::rails(d, self.pool, *self.pool.hosts.first()?);
+        let rails = resources::rails(d, self.pool, host);
         // A port that is split across planes has one device per plane, and their names are unknown.
         let (fabric, _) = rails.first().filter(|(fabric, _)| d.fabrics[*fabric].planes <= 1)?;
         let gbps = self.input.compilation.topology.fabrics[*fabric].host_gbps()?;

@@ -10,7 +10,6 @@ use super::super::super::object::Document;
 use super::{Files, Input, NAMESPACE, PoolRails, Rail};
 use crate::design::devices::{Cards, Ports};
 use crate::design::{Congestion, Fabric};
-use crate::nodes::resources::holds_firmware;
 
 /// The file name for the NicConfigurationTemplates.
 pub(super) const TEMPLATES: &str = "nic-templates.yaml";
@@ -21,14 +20,14 @@ const SUPERNICS: [&str; 3] = ["1023", "1025", "a2dc"];
 
 /// Generates the NicConfigurationTemplates for all pools.
 pub(super) fn lower(input: &Input, files: &mut Files) {
-    let pools = input.rdma_pools().filter(|(_, pool)| holds_firmware(input.design(), pool));
-    for pool_rails in pools.filter_map(|(id, pool)| PoolRails::of(input, id, pool)) {
+    let groups = input.rdma_pools().flat_map(|(id, pool)| PoolRails::of(input, id, pool));
+    for pool_rails in groups.filter(|group| group.ports.has_nic_operator()) {
         let mut known: Vec<String> = Vec::new();
         for rail in &pool_rails.rails {
             if let (_, Some(kind)) = rail.pci_id()
                 && !known.contains(&kind)
             {
-                files.entry(TEMPLATES).or_default().push(template(rail, &kind));
+                files.entry(TEMPLATES).or_default().push(template(&pool_rails, rail, &kind));
                 known.push(kind);
             }
         }
@@ -36,15 +35,18 @@ pub(super) fn lower(input: &Input, files: &mut Files) {
 }
 
 /// The template for NICs with the PCI device ID `kind`.
-fn template(rail: &Rail, kind: &str) -> Document {
+fn template(group: &PoolRails, rail: &Rail, kind: &str) -> Document {
     let pool = rail.pool;
     let spec = NicConfigurationTemplateSpec {
-        node_selector: rail.input.selector(pool),
-        nic_selector: NicTypes { nic_type: kind.to_owned(), pci_addresses: addresses(rail) },
+        node_selector: group.node_selector(),
+        nic_selector: NicTypes {
+            nic_type: kind.to_owned(),
+            pci_addresses: addresses(group.ports, rail),
+        },
         template: parameters(rail, kind),
     };
     let object = NicConfigurationTemplate { spec, ..Default::default() };
-    let name = format!("{}-{kind}", pool.name);
+    let name = format!("{}-{kind}{}", pool.name, group.suffix);
     let document = rail.input.maker.namespaced((&pool.at, "rdma"), NAMESPACE, &name, object);
     explain(document.from("/spec/template/numVfs", pool.at.set("rdma.vfs")))
 }
@@ -65,8 +67,8 @@ fn parameters(rail: &Rail, kind: &str) -> NicTemplate {
 }
 
 /// The PCI addresses of the rails, if the hosts have other cards of the same model.
-fn addresses(rail: &Rail) -> Option<Vec<String>> {
-    match Ports::of(rail.input.design(), rail.pool)?.cards(rail.nic()?)? {
+fn addresses(ports: Ports, rail: &Rail) -> Option<Vec<String>> {
+    match ports.cards(rail.nic()?)? {
         Cards::All => None,
         Cards::At(addresses) => Some(addresses),
     }

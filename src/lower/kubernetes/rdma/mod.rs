@@ -23,11 +23,13 @@ use super::super::kinds::network_operator::{
 };
 use super::super::{Artifacts, object::Document};
 use super::Input;
-use crate::design::devices::Chain;
+use crate::base::names::shortened;
+use crate::design::devices::layouts::{self, Selector};
+use crate::design::devices::{Chain, Ports};
 use crate::design::{
-    Design, DeviceKind, Fabric, FabricId, HostId, Network, Nic, Pool, PoolId, PoolRdma, Rdma,
-    RdmaMode,
+    Design, Fabric, FabricId, Network, Nic, Pool, PoolId, PoolRdma, Rdma, RdmaMode,
 };
+use crate::nodes::levels::rail_layout_label;
 use crate::nodes::resources::{RailPort, rail_ports};
 use crate::versions;
 
@@ -56,7 +58,7 @@ pub fn lower(input: &Input, artifacts: &mut Artifacts) {
 fn files(input: &Input) -> Files {
     let mut files = Files::new();
     let mut networks = Networks::default();
-    for pool_rails in input.rdma_pools().filter_map(|(id, pool)| PoolRails::of(input, id, pool)) {
+    for pool_rails in input.rdma_pools().flat_map(|(id, pool)| PoolRails::of(input, id, pool)) {
         pool_rails.lower(&mut files);
         pool_rails.rails.iter().for_each(|rail| networks.add(rail, &mut files));
     }
@@ -121,21 +123,46 @@ fn image(name: &'static str) -> Image {
     }
 }
 
-/// A pool and its rails.
+/// The rails of those hosts in a pool that one set of selectors fits.
 struct PoolRails<'a> {
     input: &'a Input<'a>,
     id: PoolId,
     pool: &'a Pool,
     rdma: &'a PoolRdma,
+    ports: Ports<'a>,
+    /// Distinguishes the names of the policies. Empty for the pool's original server model.
+    suffix: String,
     rails: Vec<Rail<'a>>,
 }
 
 impl<'a> PoolRails<'a> {
-    fn of(input: &'a Input<'a>, id: PoolId, pool: &'a Pool) -> Option<Self> {
-        let (host, rdma) = (*pool.hosts.first()?, pool.rdma.as_ref()?);
-        let ports = rail_ports(input.design(), pool, host).into_iter();
-        let rails = ports.map(|port| Rail { input, pool, rdma, host, port }).collect();
-        Some(Self { input, id, pool, rdma, rails })
+    fn of(input: &'a Input<'a>, id: PoolId, pool: &'a Pool) -> Vec<Self> {
+        let Some(rdma) = &pool.rdma else { return Vec::new() };
+
+        let mut groups: Vec<Self> = Vec::new();
+        for ports in Ports::each(input.design(), pool) {
+            let label = &ports.layout.label;
+            if groups.iter().any(|group| group.ports.layout.label == *label) {
+                continue;
+            }
+
+            let suffix = match label {
+                Some(label) if !groups.is_empty() => format!("-{label}"),
+                _ => String::new(),
+            };
+            let rail = |planned| Rail { input, pool, rdma, planned, port: RailPort::of(planned) };
+            let rails = ports.layout.rails.iter().map(rail).collect();
+            groups.push(Self { input, id, pool, rdma, ports, suffix, rails });
+        }
+        groups
+    }
+
+    fn node_selector(&self) -> BTreeMap<String, String> {
+        let mut labels = self.input.selector(self.pool);
+        if let Some(layout) = &self.ports.layout.label {
+            labels.insert(rail_layout_label(self.input.design(), self.pool), layout.clone());
+        }
+        labels
     }
 
     /// Generates the objects that allocate ports to pods.
@@ -158,7 +185,7 @@ impl<'a> PoolRails<'a> {
     /// The node selector and tolerations for the pool's device plugin.
     fn base_policy_spec(&self) -> NicNodePolicySpec {
         NicNodePolicySpec {
-            node_selector: self.input.selector(self.pool),
+            node_selector: self.node_selector(),
             tolerations: self.tolerations(),
             ..Default::default()
         }
@@ -167,8 +194,17 @@ impl<'a> PoolRails<'a> {
     /// A NicNodePolicy for the pool's device plugin. Pools advertise different resources, but a
     /// NicClusterPolicy allows only one configuration.
     fn node_policy(&self, spec: NicNodePolicySpec) -> Document {
+        // The operator appends the name to a label value of at most 63 characters. Source:
+        // network-operator v26.4.1, the DaemonSets in manifests/.
+        let label_prefix = match spec.sriov_device_plugin {
+            Some(_) => "network-operator-sriov-device-plugin-",
+            None => "rdma-shared-dp-",
+        };
+        let name =
+            shortened(&format!("{}{}", self.pool.name, self.suffix), 63 - label_prefix.len());
+
         let policy = NicNodePolicy { spec, ..Default::default() };
-        self.input.maker.cluster((&self.pool.at, "rdma"), &self.pool.name, policy).because(
+        self.input.maker.cluster((&self.pool.at, "rdma"), &name, policy).because(
             "",
             "Configures the device plugin for this pool. Shared settings are in \
             nicclusterpolicy.yaml.",
@@ -186,7 +222,7 @@ struct Rail<'a> {
     input: &'a Input<'a>,
     pool: &'a Pool,
     rdma: &'a PoolRdma,
-    host: HostId,
+    planned: &'a layouts::Rail,
     port: RailPort,
 }
 
@@ -209,12 +245,7 @@ impl<'a> Rail<'a> {
     }
 
     fn nic(&self) -> Option<&'a Nic> {
-        match &self.input.design().hosts[self.host].system.devices[self.port.port.device as usize]
-            .kind
-        {
-            DeviceKind::Nic(nic) => Some(nic),
-            _ => None,
-        }
+        self.planned.nic(self.input.design())
     }
 
     /// The PCI vendor ID and device ID.
@@ -226,19 +257,16 @@ impl<'a> Rail<'a> {
         })
     }
 
-    /// The PCI address of the port. `None` if the port is split into one function per plane,
-    /// because the address identifies only the first function.
+    /// The PCI address of the port, if the mode selects by it.
     fn pci_address(&self) -> Option<String> {
-        self.nic()
-            .and_then(|nic| nic.address.get(self.port.port.port as usize))
-            .filter(|_| self.port.plane.is_none())
-            .cloned()
+        match self.planned.selector(self.rdma.mode) {
+            Selector::PciAddress(address) => Some(address.to_owned()),
+            Selector::Interface(_) | Selector::Provider => None,
+        }
     }
 
-    /// The Linux interface name. If the design sets neither a PCI address nor a name, the
-    /// configuration in hosts/ assigns the name.
     fn interface(&self) -> String {
-        self.port.interface(self.input.design())
+        self.planned.identity.interface.clone()
     }
 
     fn attachment_name(&self) -> String {
@@ -288,9 +316,10 @@ impl<'a> Rail<'a> {
     }
 }
 
-/// The rail ports of a pool's hosts.
+/// The rails that the pods of a pool request. AIC0907 reports hosts that have other rails.
 pub fn ports_of(design: &Design, pool: &Pool) -> Vec<RailPort> {
-    pool.hosts.first().map_or_else(Vec::new, |host| rail_ports(design, pool, *host))
+    let rails = Ports::of(design, pool).into_iter().flat_map(|ports| &ports.layout.rails);
+    rails.map(RailPort::of).collect()
 }
 
 /// Whether pods attach to a secondary network on the rail.

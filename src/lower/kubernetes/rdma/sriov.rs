@@ -26,11 +26,13 @@ fn namespace(design: &Design) -> &'static str {
 
 /// Generates a pool's SriovNetworkPoolConfig and one SriovNetworkNodePolicy per rail.
 pub(super) fn lower(pool_rails: &PoolRails, vfs: i64, files: &mut Files) {
-    files.entry("sriov-pool.yaml").or_default().push(pool_config(pool_rails));
+    if pool_rails.suffix.is_empty() {
+        files.entry("sriov-pool.yaml").or_default().push(pool_config(pool_rails));
+    }
     files
         .entry("sriov-policies.yaml")
         .or_default()
-        .extend(pool_rails.rails.iter().map(|rail| policy(rail, vfs)));
+        .extend(pool_rails.rails.iter().map(|rail| policy(pool_rails, rail, vfs)));
 }
 
 /// The number of nodes that the SR-IOV operator drains at a time: one eighth of the pool.
@@ -67,14 +69,15 @@ fn explain_pool(config: Document) -> Document {
 }
 
 /// The policy that creates virtual functions on the ports of a rail.
-fn policy(rail: &Rail, vfs: i64) -> Document {
-    let object = SriovNetworkNodePolicy { spec: policy_spec(rail, vfs), ..Default::default() };
+fn policy(group: &PoolRails, rail: &Rail, vfs: i64) -> Document {
+    let object =
+        SriovNetworkNodePolicy { spec: policy_spec(group, rail, vfs), ..Default::default() };
     rail.input
         .maker
         .namespaced(
             (&rail.pool.at, "rdma"),
             namespace(rail.input.design()),
-            &policy_name(rail),
+            &(policy_name(rail) + &group.suffix),
             object,
         )
         .from("/spec/numVfs", rail.pool.at.set("rdma.vfs"))
@@ -94,10 +97,10 @@ fn policy_name(rail: &Rail) -> String {
     }
 }
 
-fn policy_spec(rail: &Rail, vfs: i64) -> SriovNetworkNodePolicySpec {
+fn policy_spec(group: &PoolRails, rail: &Rail, vfs: i64) -> SriovNetworkNodePolicySpec {
     SriovNetworkNodePolicySpec {
         resource_name: rail.name(),
-        node_selector: rail.input.selector(rail.pool),
+        node_selector: group.node_selector(),
         nic_selector: nic_selector(rail),
         device_type: "netdevice",
         link_type: if rail.infiniband() { "IB" } else { "ETH" },

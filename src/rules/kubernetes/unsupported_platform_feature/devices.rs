@@ -16,10 +16,9 @@ pub(super) fn check(cx: &Context, report: &mut Report) {
         {
             report.extend(check_gpus(cluster, gpus));
         }
-        if let Some(ports) = Ports::of(cx.design, pool)
-            && !cluster.has(Existing::NetworkOperator)
-        {
-            report.extend(check_ports(cluster, ports));
+        if !cluster.has(Existing::NetworkOperator) {
+            let mut layouts = Ports::each(cx.design, pool);
+            report.extend(layouts.find_map(|ports| check_ports(cluster, ports)));
         }
     }
 }
@@ -105,7 +104,8 @@ fn obstructed(ports: Ports, obstacle: Obstacle) -> Diagnostic {
             ),
             "the device plugin can select a whole port only by its PCI address, so no rail \
             is advertised",
-            "use `rdma : shared`, or set `address` on each rail NIC of the system",
+            "use `rdma : shared`, or set `address` on each rail NIC of the system; `lspci -D` \
+            prints the addresses",
         ),
         Obstacle::AmbiguousCards => (
             format!(
@@ -117,5 +117,7 @@ fn obstructed(ports: Ports, obstacle: Obstacle) -> Diagnostic {
             "set `pci_id` and `address` on each rail NIC of the system",
         ),
     };
-    RULE.diagnostic_since("0.5.0", ports.pool.at.field("rdma"), message).why(why).help(help)
+    // Version 0.5.0 checked only the first host of a pool.
+    let since = if ports.layout.hosts[0] == ports.pool.hosts[0] { "0.5.0" } else { "0.6.0" };
+    RULE.diagnostic_since(since, ports.pool.at.field("rdma"), message).why(why).help(help)
 }
