@@ -96,7 +96,9 @@ fn upgrade_defaults(site: &Site, old: Compilation, dry_run: bool) -> Result<i32,
     if old.design.lock.has(Defaults::NEWEST) {
         return print_line(&format!("{} already uses the latest defaults", site.path));
     }
-    let lock = Lock { defaults: Some(Defaults::NEWEST), ..Lock::clone(&old.design.lock) };
+    let mut lock = Lock { defaults: Some(Defaults::NEWEST), ..Lock::clone(&old.design.lock) };
+    // An older lock only implies its rails, and running pods depend on them.
+    lock.rails.update(&old.topology.rails.locked(&old.design));
     let new = site.with_lock(&lock)?;
     if new.has_errors() {
         return site.report_errors(new);
@@ -273,9 +275,11 @@ impl<'a> Site<'a> {
     /// Fails if a locked bundle would be renumbered because the lock file, or part of it, is gone.
     pub fn check_not_lost(&self, dir: &Path, c: &Compilation) -> Result<(), String> {
         let (lock, bundle) = (&c.design.lock, Disk { root: dir.to_owned() });
-        if !State::read(dir).locked
-            || lock.exists && self.has_overrides()
-            || is_recorded(lock, planned(&c.design, &c.topology))
+        if !State::read(dir).locked || lock.exists && self.has_overrides() {
+            return Ok(());
+        }
+        self.check_rails_not_lost(dir, c)?;
+        if is_recorded(lock, planned(&c.design, &c.topology))
             || lower::network::is_cabled_as(c, &bundle)
         {
             return Ok(());
@@ -313,6 +317,30 @@ impl<'a> Site<'a> {
         ))
     }
 
+    /// Fails if a rail would get other blocks or names because its line is gone.
+    fn check_rails_not_lost(&self, dir: &Path, c: &Compilation) -> Result<(), String> {
+        let mut unlocked = c.topology.rails.locked(&c.design).networks;
+        unlocked.retain(|path, _| !c.design.lock.rails.networks.contains_key(path));
+        if unlocked.is_empty() {
+            return Ok(());
+        }
+
+        // The caller reports a bundle that it needs and cannot read.
+        let Ok(previous) = read_bundle(c, dir) else { return Ok(()) };
+        for (path, new) in unlocked {
+            if previous.rails.networks.get(&path).is_some_and(|old| *old != new) {
+                return Err(format!(
+                    "{dir} was built with a lock file, but {} lacks network `{path}`, whose pods \
+                    would get other addresses or names. Nothing was written. Restore the lock file \
+                    from Git, or run `aic lock --from {dir}`",
+                    self.path,
+                    dir = dir.display()
+                ));
+            }
+        }
+        Ok(())
+    }
+
     /// Prints the errors that prevent writing the lock file.
     pub fn report_errors(&self, c: Compilation) -> Result<i32, String> {
         let verdict = verdict(&c);
@@ -337,7 +365,13 @@ impl<'a> Site<'a> {
     /// Returns whether the lock file is up to date, and prints a message if it is not.
     pub fn is_current(&self, c: &Compilation) -> Result<bool, String> {
         self.must_exist(c)?;
-        let is_outdated = self.updated_lock(c).is_some();
+        let is_outdated = self.updated_lock(c).is_some_and(|mut lock| {
+            // The file of an earlier version is complete without the rails that it implies.
+            if c.design.lock.predates_rails() {
+                lock.rails = Default::default();
+            }
+            self.target.disk.read(&self.path) != Some(write(&lock))
+        });
         if is_outdated {
             eprintln!("{} is out of date; run `aic build` to update it", self.path);
         }

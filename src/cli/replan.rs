@@ -50,10 +50,18 @@ impl Arguments {
 pub fn run(arguments: &Arguments) -> Result<i32, String> {
     let target = single_target(arguments.design.as_deref())?;
     let site = Site::new(&target, &arguments.common)?;
-    let c = compile(&target, &arguments.common)?;
+    let mut c = compile(&target, &arguments.common)?;
     site.must_exist(&c)?;
+    if c.design.lock.predates_rails() && c.design.lock.faults.is_empty() {
+        // The rails that an older lock implies must not change with the hosts that are released.
+        let rails = c.topology.rails.locked(&c.design);
+        if !rails.is_empty() {
+            c = site.with_lock(&Lock { rails, ..Lock::clone(&c.design.lock) })?;
+        }
+    }
+
     let lock = c.design.lock.clone();
-    arguments.paths.iter().try_for_each(|path| require_locked(&lock, path))?;
+    arguments.paths.iter().try_for_each(|path| require_locked(&c, path))?;
     // Rewriting the lock file would hide its other errors.
     if !is_complete(&c) || lock.faults.iter().any(|error| !matches!(error.mend, Remedy::Replan(_)))
     {
@@ -65,11 +73,60 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         let rest = without(&lock, |path| released.iter().any(|other| *other == path));
         return replan_fresh(&site, (&lock, &rest), arguments, true);
     }
+
+    if lock.faults.is_empty()
+        && let Some(resized) = resize_blocks(&c, arguments)?
+    {
+        if !arguments.dry_run {
+            site.write(&resized)?;
+        }
+        if !arguments.paths.is_empty()
+            && !arguments.paths.iter().any(|path| has_devices(&lock, path))
+        {
+            return Ok(0);
+        }
+        c = site.with_lock(&resized)?;
+    }
     apply_required_moves(&site, c, arguments)
 }
 
-fn require_locked(lock: &Lock, path: &str) -> Result<(), String> {
-    let is_known = without(lock, |device| is_below(device, path)).things != lock.things;
+/// Returns the lock with new block sizes, if the pods on a selected network need them.
+fn resize_blocks(c: &Compilation, arguments: &Arguments) -> Result<Option<Lock>, String> {
+    let before = c.topology.rails.locked(&c.design);
+    let mut after = before.clone();
+
+    for (id, pods) in &c.topology.rails.networks {
+        let path = c.design.networks[*id].written_name();
+        let Some(blocks) = pods.blocks.as_ref().filter(|_| arguments.selects(path)) else {
+            continue;
+        };
+        let Some(size) = blocks.best_size else {
+            return Err(format!("no block size fits network `{path}`; use a larger `cidr`"));
+        };
+
+        if size != blocks.size && (arguments.fresh || !blocks.fit(pods.demand)) {
+            print_line(&format!("{path}: {} → {size} pod addresses per host", blocks.size))?;
+            after.networks.entry(path.to_owned()).or_default().block = Some(size);
+        }
+    }
+    if after == before {
+        return Ok(None);
+    }
+
+    print_line("all pods on these networks must stop first; `aic rollout` prints the steps")?;
+    let mut lock = Lock::clone(&c.design.lock);
+    lock.rails.update(&after);
+    Ok(Some(lock))
+}
+
+fn has_devices(lock: &Lock, path: &str) -> bool {
+    without(lock, |device| is_below(device, path)).things != lock.things
+}
+
+fn require_locked(c: &Compilation, path: &str) -> Result<(), String> {
+    let mut rails =
+        c.topology.rails.networks.keys().map(|id| c.design.networks[*id].written_name());
+    let is_known = has_devices(&c.design.lock, path) || rails.any(|rail| is_below(rail, path));
     is_known.then_some(()).ok_or_else(|| format!("`{path}` is not in the lock file"))
 }
 

@@ -14,6 +14,8 @@ use crate::manifests::pods::quantity;
 #[serde(default)]
 #[allow(missing_docs, reason = "the fields are documented in docs/plan.md")]
 pub struct Plan {
+    #[serde(default)]
+    rail_networks: Vec<RailNetwork>,
     pub cluster: Cluster,
     pub hosts: Vec<Host>,
     pub pools: Vec<Pool>,
@@ -248,7 +250,22 @@ fn is_length(word: &str) -> bool {
     word.strip_suffix('m').is_some_and(|number| number.parse::<f64>().is_ok())
 }
 
+#[derive(Debug, Deserialize)]
+struct RailNetwork {
+    path: String,
+    pools: Vec<String>,
+}
+
 impl Plan {
+    /// The pools whose pods attach to a network. For an older plan, these are all pools with rails.
+    pub(super) fn pools_on_rail(&self, path: &str) -> std::collections::BTreeSet<&str> {
+        if let Some(network) = self.rail_networks.iter().find(|network| network.path == path) {
+            return network.pools.iter().map(String::as_str).collect();
+        }
+        let has_rails = |host: &&Host| host.allocatable.keys().any(|name| name.contains("/rail"));
+        self.hosts.iter().filter(has_rails).map(|host| host.pool.as_str()).collect()
+    }
+
     /// The indices of the hosts that have a role.
     pub(super) fn hosts_with(&self, role: HostRole) -> impl Iterator<Item = usize> {
         (0..self.hosts.len()).filter(move |index| self.has_role(&self.hosts[*index], role))

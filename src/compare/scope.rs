@@ -145,6 +145,10 @@ impl<'a> Scope<'a> {
                 self.touched(self.host_indices(host_of(object)))
             }
             (Some("hosts"), Some(pool)) => self.touched(self.pool(pool)),
+            (Some("kubernetes"), Some("rails")) if source.starts_with("network.") => {
+                let pools = self.plan.pools_on_rail(source.split('.').nth(1).unwrap_or_default());
+                self.touched(self.hosts(|host| pools.contains(&*host.pool)))
+            }
             // One policy applies to all GPUs.
             (Some("kubernetes"), Some("gpu")) => {
                 self.touched(self.hosts(|host| self.plan.gpus(host) > 0))

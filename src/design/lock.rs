@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
+use super::locked_rails::LockedRails;
 use crate::base::Span;
 use crate::base::compact::{IntoMap as _, Order as _};
 
@@ -22,6 +23,9 @@ pub struct Lock {
     pub exists: bool,
     /// The generation of defaults that the design was planned with. `None` means the newest.
     pub defaults: Option<Defaults>,
+    /// The address blocks and object names of the rails. Its contents are private.
+    #[doc(hidden)]
+    pub rails: LockedRails,
 }
 
 /// The generations of defaults that affect a bundle. docs/growth.md lists the changes in each.
@@ -37,18 +41,23 @@ pub enum Defaults {
     /// One rule decides which workloads can call each other, new volumes are writable for every
     /// user, and the order of declarations has no effect.
     SharedModels = 4,
+    /// The defaults of version 0.6.
+    Fifth = 5,
 }
 
 impl Defaults {
     /// The generation that changed the pod templates and the sizes of add-ons.
     pub(crate) const SIZED_PODS: Self = Self::RoutedFabrics;
 
+    /// The generation whose blocks of pod addresses leave room for more hosts.
+    pub(crate) const GROWING_RAILS: Self = Self::Fifth;
+
     /// The generation used for a design without a lock file.
-    pub const NEWEST: Self = Self::SharedModels;
+    pub const NEWEST: Self = Self::Fifth;
 
     /// Returns the generation with the given number.
     pub fn of(number: u8) -> Option<Self> {
-        [Self::First, Self::FewMachines, Self::RoutedFabrics, Self::SharedModels]
+        [Self::First, Self::FewMachines, Self::RoutedFabrics, Self::SharedModels, Self::Fifth]
             .into_iter()
             .find(|defaults| *defaults as u8 == number)
     }
@@ -182,19 +191,24 @@ impl Plug {
 }
 
 /// The empty lock of a cluster that has no lock file.
-pub static NO_LOCK: Lock =
-    Lock { things: BTreeMap::new(), faults: Vec::new(), exists: false, defaults: None };
+pub static NO_LOCK: Lock = Lock {
+    things: BTreeMap::new(),
+    faults: Vec::new(),
+    exists: false,
+    defaults: None,
+    rails: LockedRails::NONE,
+};
 
 impl Lock {
     /// Creates a lock from the given devices.
     pub fn of(devices: impl IntoIterator<Item = (String, LockedDevice)>) -> Self {
         let devices = devices.into_iter().map(|(path, locked)| (path, Arc::new(locked)));
-        Self { things: devices.into_map(), faults: Vec::new(), exists: true, defaults: None }
+        Self { things: devices.into_map(), exists: true, ..Self::default() }
     }
 
-    /// Creates a lock with the same defaults and different devices.
+    /// Creates a lock with the same defaults and rails, and different devices.
     pub fn with(&self, devices: impl IntoIterator<Item = (String, LockedDevice)>) -> Self {
-        Self { defaults: self.defaults, ..Self::of(devices) }
+        Self { defaults: self.defaults, rails: self.rails.clone(), ..Self::of(devices) }
     }
 
     /// The generation of defaults in effect.
@@ -205,6 +219,11 @@ impl Lock {
     /// Whether the lock uses the given generation of defaults or a newer one.
     pub fn has(&self, defaults: Defaults) -> bool {
         self.generation() >= defaults
+    }
+
+    /// Whether the rails must be derived from the locked hosts, as versions before 0.6 planned them.
+    pub(crate) fn predates_rails(&self) -> bool {
+        !self.has(Defaults::GROWING_RAILS) && self.rails.is_empty()
     }
 
     /// Returns a copy that uses the spelling in `paths` for paths that differ only by `[0]`.
@@ -234,7 +253,12 @@ impl Lock {
                 (new.unwrap_or_else(|| path.clone()), locked.clone())
             }
         });
-        Self { things: devices.into_map(), faults: self.faults.clone(), ..*self }
+        Self {
+            things: devices.into_map(),
+            faults: self.faults.clone(),
+            rails: self.rails.clone(),
+            ..*self
+        }
     }
 
     /// The switches of a fabric. Excludes the hosts of a rack that has the same name.

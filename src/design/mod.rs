@@ -20,6 +20,7 @@ pub(crate) mod gpu_choice;
 mod host_groups;
 mod lists;
 mod lock;
+pub(crate) mod locked_rails;
 mod model;
 pub(crate) mod model_fit;
 mod network;

@@ -12,6 +12,7 @@ use crate::base::Sources;
 use crate::base::compact::IntoMap as _;
 use crate::base::records::{self, Address, Record};
 use crate::design::Defaults;
+use crate::design::locked_rails::{LockedNetwork, LockedPool, LockedRails};
 use crate::design::{Design, Lock, LockedDevice, Plug};
 use crate::topology::{Tier, Topology, racks};
 
@@ -24,6 +25,7 @@ pub fn of_bundle(design: &Design, bundle: &dyn Sources) -> Result<Lock, String> 
     let plan: Plan = json(bundle, "plan.json")?;
     let defaults = plan.generation()?;
 
+    let rails = plan.rails();
     let Plan { hosts, appliances, .. } = plan;
     hosts.iter().chain(&appliances).for_each(|host| builder.host(host));
     rows(bundle, "network/cables.csv", |row| builder.cable(row))?;
@@ -31,7 +33,7 @@ pub fn of_bundle(design: &Design, bundle: &dyn Sources) -> Result<Lock, String> 
     builder.configurations(bundle)?;
 
     let defaults = (!hosts.is_empty()).then_some(defaults);
-    Ok(Lock { defaults, ..Lock::of(builder.devices) })
+    Ok(Lock { defaults, rails, ..Lock::of(builder.devices) })
 }
 
 /// Maps the names of renamed hosts and switches to their paths. The bundle stores this map so that
@@ -67,17 +69,65 @@ struct Plan {
     hosts: Vec<Host>,
     #[serde(default)]
     appliances: Vec<Host>,
+    #[serde(default)]
+    rail_networks: Vec<RailNetwork>,
+    #[serde(default)]
+    rail_layouts: Vec<RailLayout>,
+}
+
+#[derive(Deserialize)]
+struct RailNetwork {
+    path: String,
+    address_pool: String,
+    block_size: Option<std::num::NonZeroU32>,
+    attachments: BTreeMap<String, String>,
+}
+
+#[derive(Deserialize)]
+struct RailLayout {
+    pool: String,
+    system: String,
+    prefixed_policies: Option<bool>,
 }
 
 /// The plan of a directory that has no bundle yet.
 impl Default for Plan {
     fn default() -> Self {
-        Self { format: Self::FORMAT, defaults: None, hosts: Vec::new(), appliances: Vec::new() }
+        Self {
+            format: Self::FORMAT,
+            defaults: None,
+            hosts: Vec::new(),
+            appliances: Vec::new(),
+            rail_networks: Vec::new(),
+            rail_layouts: Vec::new(),
+        }
     }
 }
 
 impl Plan {
     const FORMAT: u32 = 1;
+
+    fn rails(&self) -> LockedRails {
+        let mut rails = LockedRails::default();
+        for network in &self.rail_networks {
+            let entry = LockedNetwork {
+                address_pool: Some(network.address_pool.clone()),
+                block: network.block_size.map(u32::from),
+                attachments: network.attachments.clone(),
+            };
+            rails.networks.insert(network.path.clone(), entry);
+        }
+
+        // The first layout of a pool has its original server model.
+        for layout in &self.rail_layouts {
+            let entry = LockedPool {
+                system: Some(layout.system.clone()),
+                prefixed: layout.prefixed_policies,
+            };
+            rails.pools.entry(layout.pool.clone()).or_insert(entry);
+        }
+        rails
+    }
 
     /// The generation of defaults. Fails for a plan that only a later release understands.
     fn generation(&self) -> Result<Defaults, String> {

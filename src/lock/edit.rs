@@ -113,13 +113,14 @@ pub(crate) fn without_gone_networks(design: &Design, lock: &Lock) -> Lock {
     }))
 }
 
-/// Copies a lock without the addresses and cables that are not in the plan.
+/// Copies a lock without the addresses, cables and rails that are not in the plan.
 pub fn pruned(lock: &Lock, plan: &Lock) -> Lock {
-    lock.with(lock.things.iter().filter_map(|(path, device)| {
+    let rest = lock.with(lock.things.iter().filter_map(|(path, device)| {
         let (mut device, planned) = (LockedDevice::clone(device), plan.get(path)?);
         device.addresses.retain(|key, _| planned.addresses.contains_key(key));
         device.cables.retain(|port, _| planned.cables.contains_key(port));
         device.bonds.retain(|fabric, _| planned.bonds.contains_key(fabric));
         Some((path.clone(), LockedDevice { height: planned.height, ..device }))
-    }))
+    }));
+    Lock { rails: plan.rails.clone(), ..rest }
 }

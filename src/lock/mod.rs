@@ -9,6 +9,7 @@ mod clashes;
 mod edit;
 mod moves;
 mod plan;
+mod rails;
 mod rename;
 mod text;
 
@@ -62,7 +63,7 @@ fn pdus(design: &Design) -> impl Iterator<Item = (String, String)> {
     })
 }
 
-/// Adds the missing entries from `new` to `old`. Existing values never change.
+/// Adds the missing entries from `new` to `old`. The existing values of a device never change.
 pub fn merged(old: &Lock, new: &Lock) -> Lock {
     let mut out = old.clone();
     for (path, new) in &new.things {
@@ -73,6 +74,7 @@ pub fn merged(old: &Lock, new: &Lock) -> Lock {
         };
         out.things.insert(path.clone(), all);
     }
+    out.rails.update(&new.rails);
     out.exists = true;
     out.defaults = old.defaults.or(new.defaults);
     out

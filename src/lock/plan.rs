@@ -41,7 +41,11 @@ pub fn of_plan(design: &Design, topology: &Topology) -> Lock {
         };
         devices.iter().map(entry).collect::<Vec<_>>()
     });
-    Lock { things: entries.into_iter().flatten().collect(), ..design.lock.with([]) }
+    Lock {
+        things: entries.into_iter().flatten().collect(),
+        rails: topology.rails.locked(design),
+        ..design.lock.with([])
+    }
 }
 
 /// Like [`of_plan`], but computed once per topology.

@@ -82,7 +82,7 @@ impl Rename {
             return Err(format!("{}; {}", error.message, error.mend.help()));
         }
         let new = self.in_lock(&lock);
-        Ok((new.things != lock.things).then(|| super::write(&new)))
+        Ok((new.things != lock.things || new.rails != lock.rails).then(|| super::write(&new)))
     }
 
     /// Applies the rename to a lock. If a build has already assigned values to the new path, the
@@ -92,7 +92,12 @@ impl Rename {
             .things
             .iter()
             .map(|(path, device)| (Kind::of(device), path, self.in_device(device)));
-        lock.with(self.rename_keys(devices))
+        let mut renamed = lock.with(self.rename_keys(devices));
+
+        let networks = lock.rails.networks.iter();
+        renamed.rails.networks =
+            self.rename_keys(networks.map(|(path, own)| (Kind::Network, path, own.clone())));
+        renamed
     }
 
     fn in_device(&self, device: &LockedDevice) -> LockedDevice {

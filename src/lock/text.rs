@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 
-use super::{Clash, clashes, merge_device};
+use super::{Clash, clashes, merge_device, rails};
 use crate::base::compact::IntoMap as _;
 use crate::base::names::in_numbers;
 use crate::base::text::split_at_byte;
@@ -18,12 +18,20 @@ use crate::design::{Lock, LockFault, LockedDevice, Plug, Remedy};
 /// Later aic versions keep using the recorded defaults.
 const HEADER: &str = "aic-lock 1 defaults ";
 
+/// The header of a file with rail entries. An earlier version must refuse such a file, because it
+/// would drop those lines.
+const HEADER_WITH_RAILS: &str = "aic-lock 2 defaults ";
+
 /// The minimum number of lines for using threads.
 const PARALLEL_THRESHOLD: usize = 200;
 
 /// Serializes a lock. Paths sort numerically, so `train[10]` follows `train[9]`.
 pub fn write(lock: &Lock) -> String {
-    let mut out = format!("{HEADER}{}\n", lock.generation() as u8);
+    let header = if lock.rails.is_empty() { HEADER } else { HEADER_WITH_RAILS };
+    let mut out = format!("{header}{}\n", lock.generation() as u8);
+    // These lines come first, so that a truncated file never lacks only them.
+    rails::write(&lock.rails, &mut out);
+
     let mut devices: Vec<(&String, &Arc<LockedDevice>)> = lock.things.iter().collect();
     devices.sort_by_cached_key(|&(path, _)| in_numbers(path));
     let lines = parallel::each(&devices, PARALLEL_THRESHOLD, |(path, device)| {
@@ -37,7 +45,7 @@ pub fn write(lock: &Lock) -> String {
 }
 
 /// Percent-encodes separators, which can occur in user-defined switch and port names.
-fn escaped(text: &str) -> impl std::fmt::Display {
+pub(super) fn escaped(text: &str) -> impl std::fmt::Display {
     const SEPARATORS: &AsciiSet = &CONTROLS.add(b' ').add(b'=').add(b'%');
     utf8_percent_encode(text, SEPARATORS)
 }
@@ -112,6 +120,7 @@ pub(crate) fn read_lines(file: FileId, text: &str) -> Lock {
             _ if in_base || line.is_empty() || line.starts_with("aic-lock ") => {
                 check_header(line, at, &mut lock);
             }
+            _ if rails::is_entry(line) => rails::read(line, at, &mut lock),
             _ => entries.push((line, at)),
         }
     }
@@ -144,13 +153,15 @@ fn missing_header(file: FileId, text: &str) -> LockFault {
 
 /// Rejects a newer lock file format instead of reading it partially.
 fn check_header(line: &str, at: Span, lock: &mut Lock) {
-    let defaults = line.strip_prefix(HEADER).and_then(|number| Defaults::of(number.parse().ok()?));
+    let number = line.strip_prefix(HEADER).or(line.strip_prefix(HEADER_WITH_RAILS));
+    let defaults = number.and_then(|number| Defaults::of(number.parse().ok()?));
     lock.defaults = lock.defaults.max(defaults);
     if line.starts_with("aic-lock ") && defaults.is_none() {
         lock.faults.push(LockFault {
             at: vec![at],
             message: format!(
-                "unsupported lock file header `{line}`; this version of aic supports `{HEADER}{}`",
+                "unsupported lock file header `{line}`; this version of aic supports \
+                `{HEADER_WITH_RAILS}{}`",
                 Defaults::NEWEST as u8
             ),
             mend: Remedy::ByHand("upgrade aic to a newer version"),
@@ -216,7 +227,7 @@ fn read_pair(
     Some(())
 }
 
-fn invalid_entry(subject: String, at: Span) -> LockFault {
+pub(super) fn invalid_entry(subject: String, at: Span) -> LockFault {
     LockFault {
         at: vec![at],
         message: format!("{subject} is not valid in a lock file"),

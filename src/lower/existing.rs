@@ -5,7 +5,7 @@ mod needs;
 
 use std::collections::BTreeSet;
 
-use super::kubernetes::{all_attachments, namespaces_used};
+use super::kubernetes::{namespaces_used, planned_attachments};
 use crate::Compilation;
 use crate::addons::operators;
 use crate::base::compact::Order as _;
@@ -40,7 +40,8 @@ pub fn objects(c: &Compilation) -> BTreeSet<(&'static str, String)> {
         all.extend(namespaces_used(c).map(|name| ("Namespace", name)));
     }
     if cluster.has(Existing::NetworkOperator) {
-        all.extend(all_attachments(&c.design).map(|name| ("NetworkAttachmentDefinition", name)));
+        let names = planned_attachments(&c.design, &c.topology);
+        all.extend(names.into_iter().map(|name| ("NetworkAttachmentDefinition", name)));
     }
     if cluster.has(Existing::StorageDrivers)
         && c.design.storages.iter().any(|storage| storage.ceph().is_some())

@@ -73,6 +73,8 @@ pub struct Plan<'a> {
     single_points_of_failure: Vec<serde_json::Value>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     rail_layouts: Vec<rails::RailLayout<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    rail_networks: Vec<rails::RailNetwork<'a>>,
 }
 
 /// The groups of devices that cause an outage. Only the first devices of a group are named.
@@ -392,7 +394,8 @@ fn plan_with(c: &Compilation, single_points_of_failure: Vec<serde_json::Value>) 
         format: 1,
         defaults: Some(c.design.lock.generation() as u8).filter(|number| *number > 1),
         single_points_of_failure,
-        rail_layouts: rails::layouts(&c.design),
+        rail_layouts: rails::layouts(c),
+        rail_networks: rails::networks(c),
         gateways: c.design.gateways.iter().map(|entry| gateway(&c.design, entry)).collect(),
         cluster: Cluster {
             name: &d.cluster.name,

@@ -14,10 +14,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 pub use super::names::management_interface;
 use super::names::pdu_path;
 use super::{End, Topology};
+use crate::design::devices::Ports;
 use crate::design::devices::identity::Function;
 use crate::design::{
-    Design, Fabric, FabricId, Host, HostId, LockedDevice, Network, NetworkId, PoolId, PortRef,
-    RackId, Redundancy,
+    Design, Fabric, FabricId, Host, HostId, Ipam, LockedDevice, Network, NetworkId, PoolId,
+    PortRef, RackId, Redundancy,
 };
 
 /// An IP address assigned to a device.
@@ -164,7 +165,12 @@ fn allocate<'a>(
     let is_complete = fixed.iter().all(Option::is_some);
     let taken = if is_complete { FxHashSet::default() } else { in_use(design, network, &fixed) };
 
-    let mut free = candidates(design, network).filter(move |address| !taken.contains(address));
+    // Pods fill a rail from its start, and a running pod keeps its address.
+    let order: Box<dyn Iterator<Item = IpAddr>> = match has_pods(design, id) {
+        true => Box::new(from_the_end(design, network)),
+        false => Box::new(candidates(design, network)),
+    };
+    let mut free = order.filter(move |address| !taken.contains(address));
     let numbered = owners.into_iter().zip(fixed);
     let numbered =
         numbered.filter_map(move |(owner, fixed)| Some((owner, fixed.or_else(|| free.next())?)));
@@ -175,6 +181,26 @@ fn allocate<'a>(
         });
         Address { owner, interface, network: id, address, prefix, of_pods }
     })
+}
+
+/// Whether an IPAM plugin assigns pod addresses from the same range as the plan.
+fn has_pods(design: &Design, id: NetworkId) -> bool {
+    let network = &design.networks[id];
+    let is_user = |ports: Ports| {
+        ports.mode.by_network_operator()
+            && ports.layout.rails.iter().any(|rail| rail.network == Some(id))
+    };
+    matches!(network.ipam, Ipam::NvIpam | Ipam::Whereabouts)
+        && !network.is_pairs()
+        && network.ranges.is_empty()
+        && Ports::all(design).any(is_user)
+}
+
+fn from_the_end<'a>(design: &'a Design, network: &'a Network) -> impl Iterator<Item = IpAddr> + 'a {
+    // The limit keeps IPv6 addresses short, and bounds the search in a large reserved range.
+    let positions = (1..size(&network.cidr).min(1 << 24)).rev();
+    let all = positions.filter_map(|position| nth(&network.cidr, position));
+    all.filter(|address| may_give(design, network, *address))
 }
 
 /// The addresses that the allocator must skip.
@@ -284,7 +310,7 @@ fn candidates(design: &Design, network: &Network) -> impl Iterator<Item = IpAddr
 }
 
 /// Returns the API server's virtual IP, which must not be assigned to a device.
-fn endpoint(design: &Design) -> Option<IpAddr> {
+pub(super) fn endpoint(design: &Design) -> Option<IpAddr> {
     design.control_plane.as_ref()?.endpoint.as_ref()?.parse().ok()
 }
 
@@ -333,7 +359,7 @@ fn is_reserved(network: &Network, ip: IpAddr) -> bool {
         .any(|(first, last)| (*first..=*last).contains(&ip))
 }
 
-fn offset(network: &Network, ip: IpAddr) -> Option<u128> {
+pub(super) fn offset(network: &Network, ip: IpAddr) -> Option<u128> {
     match (network.cidr.network(), ip) {
         (IpAddr::V4(a), IpAddr::V4(b)) => u32::from(b).checked_sub(u32::from(a)).map(u128::from),
         (IpAddr::V6(a), IpAddr::V6(b)) => u128::from(b).checked_sub(u128::from(a)),
@@ -384,10 +410,14 @@ fn host_interface(design: &Design, network: &Network, port: PortRef) -> OwnerInt
 }
 
 /// The ports of each host.
-type Ports = BTreeMap<HostId, Vec<PortRef>>;
+type HostPorts = BTreeMap<HostId, Vec<PortRef>>;
 
 /// Returns a fabric's host ports and, for a management fabric, its switch and PDU interfaces.
-fn attached(design: &Design, topology: &Topology, id: FabricId) -> (Ports, Vec<OwnerInterface>) {
+fn attached(
+    design: &Design,
+    topology: &Topology,
+    id: FabricId,
+) -> (HostPorts, Vec<OwnerInterface>) {
     let fabric = &design.fabrics[id];
     match fabric.management {
         true if fabric.is_planned() => managed(topology, id),
@@ -396,15 +426,15 @@ fn attached(design: &Design, topology: &Topology, id: FabricId) -> (Ports, Vec<O
     }
 }
 
-fn by_host(all: &[PortRef]) -> Ports {
-    let mut ports = Ports::new();
+fn by_host(all: &[PortRef]) -> HostPorts {
+    let mut ports = HostPorts::new();
     all.iter().for_each(|port| ports.entry(port.host).or_default().push(*port));
     ports
 }
 
 /// Returns the host ports and the switch and PDU interfaces linked to a management fabric.
-fn managed(topology: &Topology, fabric: FabricId) -> (Ports, Vec<OwnerInterface>) {
-    let (mut ports, mut others) = (Ports::new(), Vec::new());
+fn managed(topology: &Topology, fabric: FabricId) -> (HostPorts, Vec<OwnerInterface>) {
+    let (mut ports, mut others) = (HostPorts::new(), Vec::new());
     for link in topology.links.iter().filter(|link| link.fabric() == fabric) {
         match link.a {
             End::Host(port) => ports.entry(port.host).or_default().push(port),

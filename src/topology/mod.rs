@@ -19,6 +19,7 @@ pub mod path;
 pub mod peering;
 pub mod ports;
 pub mod racks;
+pub(crate) mod rails;
 pub mod routing;
 pub mod storage;
 
@@ -61,6 +62,8 @@ pub struct Topology {
     pub rack_faults: Vec<racks::RackFault>,
     /// All addresses of hosts and switches.
     pub addresses: Vec<Address>,
+    /// The addresses and object names of pods on rails.
+    pub(crate) rails: rails::RailPlan,
     /// Networks whose range is too small.
     pub address_faults: Vec<addresses::Short>,
     /// Loopbacks, ASNs and link addresses of each routed fabric.
@@ -135,6 +138,7 @@ impl Topology {
         addresses::assign(design, &mut self);
         self.number_routed(design);
         self.index_addresses(design);
+        self.rails = rails::RailPlan::new(design, &self);
         self.bonds = bonds::number(design, &self);
         self
     }

@@ -5,7 +5,28 @@ use super::{Fact, Impact, When};
 const ATTACHMENT: &str =
     "https://github.com/k8snetworkplumbingwg/multus-cni/blob/master/docs/how-to-use.md";
 
+const NV_IPAM: &str = "https://github.com/Mellanox/nvidia-k8s-ipam";
+const ADDRESS_POOLS: &[&str] = &["kubernetes/rails/ippools.yaml"];
+const KEPT_BLOCKS: &str = "the other nodes keep their pod addresses";
+
 pub const FACTS: &[Fact] = &[
+    Fact::new(ADDRESS_POOLS, "spec.nodeSelector", Impact::None, KEPT_BLOCKS, NV_IPAM),
+    // A changed prefix of a deployed host is reported with network/addresses.csv.
+    Fact::new(ADDRESS_POOLS, "spec.staticAllocations", Impact::None, KEPT_BLOCKS, NV_IPAM),
+    Fact::new(
+        ADDRESS_POOLS,
+        "spec.exclusions",
+        Impact::RollingRestart,
+        "a pod keeps an excluded address until it restarts",
+        NV_IPAM,
+    ),
+    Fact::new(
+        ADDRESS_POOLS,
+        "spec",
+        Impact::JobRestart,
+        "all attached pods must stop, because they keep their old addresses and routes",
+        NV_IPAM,
+    ),
     Fact::new(
         &[
             "network/switches/*-managers.csv",

@@ -12,6 +12,7 @@ mod network;
 mod objects;
 mod platforms;
 mod prerequisites;
+mod rails;
 mod script;
 mod services;
 mod stages;

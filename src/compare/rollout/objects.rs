@@ -163,7 +163,9 @@ impl<'a> Rollout<'a> {
             return task;
         }
         self.prepare_infrastructure(&mut task, &changes);
+        self.detach_pods(&mut task, &changes);
         self.apply_infrastructure(&mut task, &changes);
+        self.attach_pods(&mut task, &changes);
 
         // The ClusterPolicy is not ready while a driver pod is outdated. A late gateway can be
         // missing.

@@ -281,7 +281,9 @@ fn layouts_of(design: &Design, pool: &Pool, rdma: &PoolRdma) -> Vec<Layout> {
 /// The name of the server model that the pool was installed with.
 fn original_system<'a>(design: &'a Design, pool: &Pool) -> Option<&'a str> {
     let hosts = || pool.hosts.iter().map(|host| &design.hosts[*host]);
-    let deployed = hosts().find(|host| host.standing.is_some());
+    let locked = design.lock.rails.pools.get(&pool.name).and_then(|own| own.system.as_ref());
+    let recorded = hosts().find(|host| Some(&host.system.name) == locked);
+    let deployed = recorded.or_else(|| hosts().find(|host| host.standing.is_some()));
     Some(&deployed.or(hosts().next())?.system.name)
 }
 

@@ -35,6 +35,7 @@ use crate::base::compact::Order as _;
 use crate::design::{ControlPlane, Design, Existing, Origin, Pool, PoolId, Workload};
 use crate::nodes::NodeTaint;
 
+pub(crate) use rdma::planned_attachments;
 pub use rdma::{all_attachments, drained_at_once};
 
 /// The shared input for generating each directory.

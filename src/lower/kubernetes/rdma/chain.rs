@@ -11,7 +11,9 @@ use crate::lower::object::Document;
 /// on every interface, and RHEL drops packets that arrive from another rail.
 pub(super) fn rail_isolation(rail: &Rail, network: &Network) -> Option<Value> {
     let design = rail.input.design();
-    if rail.infiniband() || ports_of(design, rail.pool).len() < 2 {
+    let mut users =
+        rail.pods().users.iter().filter(|user| user.attachment == rail.attachment_name());
+    if rail.infiniband() || users.all(|user| ports_of(design, &design.pools[user.pool]).len() < 2) {
         return None;
     }
     // OpenShift allows only a few sysctls in `tuning`. Routed rails need only source routing.

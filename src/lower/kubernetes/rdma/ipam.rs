@@ -14,12 +14,12 @@ use super::super::super::kinds::network_operator::{
 use super::super::super::kinds::nodes_of;
 use super::super::super::object::Document;
 use super::super::Namespaced;
-use super::{NAMESPACE, Rail, fabrics_name, ports_of};
+use super::{NAMESPACE, Rail};
 use crate::Compilation;
 use crate::design::devices::CniDirectories;
-use crate::design::{Design, Ipam, Network, NetworkId, Pool, WorkloadId};
-use crate::nodes::resources::RailPort;
-use crate::topology::addresses::{Address, Owner, capacity, free_addresses};
+use crate::design::{Design, Ipam, Network, NetworkId, WorkloadId};
+use crate::topology::addresses::{Address, Owner, free_addresses};
+use crate::topology::rails::routes;
 
 /// The `ipam` section of the network's CNI configuration.
 pub(super) fn configuration(rail: &Rail, network: &Network) -> String {
@@ -33,7 +33,7 @@ pub(super) fn configuration(rail: &Rail, network: &Network) -> String {
 
 fn nv_ipam(rail: &Rail, network: &Network) -> String {
     let kind = if network.is_pairs() { "cidrpool" } else { "ippool" };
-    let pool = pool_name(rail);
+    let pool = &rail.pods().address_pool;
     let directory = match CniDirectories::of(rail.input.design()) {
         Some(directories) => format!(r#", "confDir": "{}/nv-ipam.d""#, directories.configuration),
         None => String::new(),
@@ -42,7 +42,7 @@ fn nv_ipam(rail: &Rail, network: &Network) -> String {
 }
 
 fn whereabouts(rail: &Rail, network: &Network) -> Value {
-    let reserved = network.reserved.iter().flat_map(|(from, to)| subnets(*from, *to));
+    let reserved = rail.pods().excluded.iter().flat_map(|(from, to)| subnets(*from, *to));
     let reserved: Vec<_> = reserved.collect();
     let mut configuration = json!({ "type": "whereabouts", "range": network.cidr });
     if let Some(directories) = CniDirectories::of(rail.input.design()) {
@@ -91,56 +91,13 @@ fn subnets(from: IpAddr, to: IpAddr) -> Vec<IpNet> {
     }
 }
 
-/// The name of the address pool. All RDMA modes on a network share one pool.
-fn pool_name(rail: &Rail) -> String {
-    fabrics_name(rail.input.design(), rail.pool, &rail.port)
-}
-
 /// The nv-ipam address pool. Other IPAM plugins do not need a pool object.
 pub(super) fn address_pool(rail: &Rail, network: &Network) -> Option<Document> {
     match network.ipam {
         Ipam::NvIpam if network.is_pairs() => Some(cidr_pool(rail, network)),
-        Ipam::NvIpam => Some(ip_pool(rail, network)),
+        Ipam::NvIpam => ip_pool(rail, network),
         Ipam::Whereabouts | Ipam::Static | Ipam::Dhcp => None,
     }
-}
-
-/// The pools whose pods attach to the network.
-fn attached_pools<'a>(
-    design: &'a Design,
-    network: &'a Network,
-    port: &'a RailPort,
-) -> impl Iterator<Item = &'a Pool> {
-    design.pools.iter().filter(move |pool| is_on_network(design, pool, port, network))
-}
-
-/// Whether the pool's port on the same rail as `port` is on the network.
-fn is_on_network(design: &Design, pool: &Pool, port: &RailPort, network: &Network) -> bool {
-    let is_same = |id: NetworkId| std::ptr::eq(&design.networks[id], network);
-    let mut ports = ports_of(design, pool).into_iter().filter(|other| other.name() == port.name());
-    ports.any(|other| other.network(design).is_some_and(is_same))
-}
-
-/// The number of hosts in the pools that attach to the network.
-fn host_count(design: &Design, port: &RailPort, network: &Network) -> i128 {
-    attached_pools(design, network, port).map(|p| p.hosts.len()).sum::<usize>().max(1) as i128
-}
-
-/// Selects the hosts of the pools that attach to the network.
-fn selector(rail: &Rail, network: &Network) -> NodeSelector {
-    let design = rail.input.design();
-    nodes_of(design, attached_pools(design, network, &rail.port))
-}
-
-/// The number of addresses that nv-ipam assigns per host: four times the maximum number of pods per
-/// port, limited to an equal share of the range.
-pub(super) fn addresses_per_host(design: &Design, port: &RailPort, network: &Network) -> i128 {
-    let pods = attached_pools(design, network, port)
-        .flat_map(|p| &p.rdma)
-        .map(|r| r.mode.pods_per_port())
-        .max()
-        .unwrap_or(1);
-    (4 * i128::from(pods)).min(capacity(network) as i128 / host_count(design, port, network))
 }
 
 /// Assigns each host the /31 that is configured on its leaf switch port.
@@ -153,7 +110,7 @@ fn cidr_pool(rail: &Rail, network: &Network) -> Document {
 fn pool(rail: &Rail, network: &Network, range: &str, object: impl Namespaced) -> Document {
     rail.input
         .maker
-        .namespaced(&network.at, NAMESPACE, &pool_name(rail), object)
+        .namespaced(&network.at, NAMESPACE, &rail.pods().address_pool, object)
         .from(range, network.at.set("cidr"))
 }
 
@@ -162,9 +119,12 @@ fn cidr_pool_spec(rail: &Rail, network: &Network) -> CIDRPoolSpec {
         cidr: network.cidr.to_string(),
         per_node_network_prefix: 31,
         gateway_index: 0,
-        routes: routes(rail.input.design(), network),
+        routes: routes(rail.input.design(), network)
+            .iter()
+            .map(|range| PoolRoute { dst: range.to_string() })
+            .collect(),
         static_allocations: allocations(rail, network),
-        node_selector: selector(rail, network),
+        node_selector: selector(rail),
     }
 }
 
@@ -205,57 +165,37 @@ fn allocation(design: &Design, address: &Address) -> Option<StaticAllocation> {
     })
 }
 
-/// The routes through a rail's port: the rail's subnet, and a supernet of all rails in the plane.
-fn routes(design: &Design, network: &Network) -> Vec<PoolRoute> {
-    let all =
-        plane_networks(design, network).fold(network.cidr, |all, n| common_supernet(all, n.cidr));
-    let further = (all != network.cidr).then_some(all);
-    let ranges = std::iter::once(network.cidr).chain(further);
-    ranges.map(|range| PoolRoute { dst: range.to_string() }).collect()
-}
-
-/// The networks of all rails in the same plane as `network`.
-fn plane_networks<'a>(design: &'a Design, network: &Network) -> impl Iterator<Item = &'a Network> {
-    let (fabric, plane) = (network.fabric, network.plane);
-    let networks = design.networks.iter().filter(|n| n.rail.is_some());
-    networks.filter(move |n| n.fabric == fabric && n.plane == plane)
+/// Selects the hosts of the pools that attach to the network.
+fn selector(rail: &Rail) -> NodeSelector {
+    let design = rail.input.design();
+    nodes_of(design, rail.pods().users.iter().map(|user| &design.pools[user.pool]))
 }
 
 /// Assigns one block of the subnet per host.
-fn ip_pool(rail: &Rail, network: &Network) -> Document {
-    let block = addresses_per_host(rail.input.design(), &rail.port, network).max(1);
-    let object = IPPool { spec: ip_pool_spec(rail, network, block), ..Default::default() };
-    pool(rail, network, "/spec/subnet", object)
-        .because("/spec/perNodeBlockSize", block_size_reason(rail, network, block))
+fn ip_pool(rail: &Rail, network: &Network) -> Option<Document> {
+    let pods = rail.pods();
+    let blocks = pods.blocks.as_ref()?;
+
+    let mut exclusions = Vec::new();
+    for (first, last) in &pods.excluded {
+        exclusions.push(Exclusion { start: first.to_string(), end: last.to_string() });
+    }
+    let spec = IPPoolSpec {
+        subnet: network.cidr.to_string(),
+        per_node_block_size: blocks.size.into(),
+        exclusions: (!exclusions.is_empty()).then_some(exclusions),
+        node_selector: selector(rail),
+    };
+
+    let size_reason = format!(
+        "The subnet has blocks for {} hosts. Stop all attached pods before this size changes.",
+        blocks.nodes
+    );
+    let document = pool(rail, network, "/spec/subnet", IPPool { spec, ..Default::default() })
+        .because("/spec/perNodeBlockSize", size_reason)
         .because_if_set(
             "/spec/exclusions",
-            "The design reserves these addresses for switches and hosts.",
-        )
-}
-
-fn block_size_reason(rail: &Rail, network: &Network, block: i128) -> String {
-    let hosts = host_count(rail.input.design(), &rail.port, network);
-    format!("{hosts} hosts use {} of the {} usable addresses.", block * hosts, capacity(network))
-}
-
-fn ip_pool_spec(rail: &Rail, network: &Network, block: i128) -> IPPoolSpec {
-    IPPoolSpec {
-        subnet: network.cidr.to_string(),
-        per_node_block_size: block as i64,
-        exclusions: exclusions(network),
-        node_selector: selector(rail, network),
-    }
-}
-
-fn exclusions(network: &Network) -> Option<Vec<Exclusion>> {
-    let range =
-        |(from, to): &(IpAddr, IpAddr)| Exclusion { start: from.to_string(), end: to.to_string() };
-    let all: Vec<Exclusion> = network.reserved.iter().map(range).collect();
-    (!all.is_empty()).then_some(all)
-}
-
-/// The smallest range that contains both `a` and `b`.
-fn common_supernet(a: IpNet, b: IpNet) -> IpNet {
-    let wider = std::iter::successors(Some(a), IpNet::supernet);
-    wider.into_iter().find(|range| range.contains(&b)).unwrap_or(a)
+            "Reserved and assigned addresses, and blocks in which they leave too few for a node.",
+        );
+    Some(document)
 }

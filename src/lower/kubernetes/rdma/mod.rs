@@ -23,14 +23,15 @@ use super::super::kinds::network_operator::{
 };
 use super::super::{Artifacts, object::Document};
 use super::Input;
+use crate::Compilation;
 use crate::base::names::shortened;
 use crate::design::devices::layouts::{self, Selector};
 use crate::design::devices::{Chain, Ports};
-use crate::design::{
-    Design, Fabric, FabricId, Network, Nic, Pool, PoolId, PoolRdma, Rdma, RdmaMode,
-};
+use crate::design::{Design, Fabric, Network, Nic, Pool, PoolId, PoolRdma, Rdma};
 use crate::nodes::levels::rail_layout_label;
-use crate::nodes::resources::{RailPort, rail_ports};
+use crate::nodes::resources::RailPort;
+use crate::topology::Topology;
+use crate::topology::rails::{PodNetwork, User};
 use crate::versions;
 
 pub use ipam::workload_address;
@@ -270,7 +271,17 @@ impl<'a> Rail<'a> {
     }
 
     fn attachment_name(&self) -> String {
-        attachment_name(self.input.design(), self.pool, &self.port)
+        self.user().map(|user| user.attachment.clone()).unwrap_or_default()
+    }
+
+    fn user(&self) -> Option<&'a User> {
+        user(self.input.compilation, self.pool, &self.port)
+    }
+
+    /// The plan of [`Self::attached_network`].
+    fn pods(&self) -> &'a PodNetwork {
+        let network = self.planned.network.expect("an attached rail has a network");
+        &self.input.compilation.topology.rails.networks[&network]
     }
 
     /// The resource name that pods request to get the port.
@@ -280,7 +291,7 @@ impl<'a> Rail<'a> {
 
     /// The network that pods attach to.
     fn attached_network(&self) -> Option<&'a Network> {
-        self.network().filter(|_| attaches(self.input.design(), self.pool, &self.port))
+        self.network().filter(|_| self.user().is_some())
     }
 
     /// The file name and object for the rail's secondary network.
@@ -322,100 +333,45 @@ pub fn ports_of(design: &Design, pool: &Pool) -> Vec<RailPort> {
     rails.map(RailPort::of).collect()
 }
 
-/// Whether pods attach to a secondary network on the rail.
-pub fn attaches(design: &Design, pool: &Pool, port: &RailPort) -> bool {
-    let (Some(rdma), Some(network)) = (&pool.rdma, port.network(design)) else { return false };
-    match rdma.mode {
-        Rdma::Sriov { .. } | Rdma::HostDevice => true,
-        Rdma::Shared { .. } => has_pod_addresses(design, port, &design.networks[network]),
-        Rdma::Efa | Rdma::Gke | Rdma::Dra => false,
-    }
-}
-
-/// Whether pods that share a rail port get IP addresses. InfiniBand verbs address peers by LID, so
-/// on InfiniBand the network is omitted if the range has less than one free address per host.
-fn has_pod_addresses(design: &Design, port: &RailPort, network: &Network) -> bool {
-    let infiniband = design.fabrics[port.fabric].is_infiniband();
-    !infiniband || ipam::addresses_per_host(design, port, network) > 0
+/// The pool's entry in the plan of a rail's network, if its pods attach to that network.
+fn user<'a>(c: &'a Compilation, pool: &Pool, port: &RailPort) -> Option<&'a User> {
+    let user = c.topology.rails.user(&c.design, pool, port.network(&c.design)?)?;
+    user.is_attached.then_some(user)
 }
 
 /// The rail ports on which the pool's pods attach to a secondary network.
-pub fn attached_ports(design: &Design, pool: &Pool) -> Vec<RailPort> {
-    let mut ports = ports_of(design, pool);
-    ports.retain(|port| attaches(design, pool, port));
+pub fn attached_ports(c: &Compilation, pool: &Pool) -> Vec<RailPort> {
+    let mut ports = ports_of(&c.design, pool);
+    ports.retain(|port| user(c, pool, port).is_some());
     ports
 }
 
 /// The value of the Multus networks annotation for `ports`.
-pub fn attachments(design: &Design, pool: &Pool, ports: &[RailPort]) -> String {
-    let names = ports.iter().map(|port| attachment(design, pool, port).join("/"));
+pub fn attachments(c: &Compilation, pool: &Pool, ports: &[RailPort]) -> String {
+    let names = ports.iter().map(|port| attachment(c, pool, port).join("/"));
     names.collect::<Vec<_>>().join(", ")
 }
 
-/// The namespace and name of a rail's secondary network, either existing or generated.
-pub fn attachment(design: &Design, pool: &Pool, port: &RailPort) -> [String; 2] {
-    let existing = port.existing(design, &design.cluster.names.rdma_networks).cloned();
-    let name = existing.unwrap_or_else(|| attachment_name(design, pool, port));
-    <[&str; 2]>::from(name.split_once('/').unwrap_or(("default", &name))).map(str::to_owned)
+/// The namespace and name of the secondary network of an attached port.
+pub fn attachment(c: &Compilation, pool: &Pool, port: &RailPort) -> [String; 2] {
+    user(c, pool, port).map(|user| qualified_name(&c.design, user)).unwrap_or_default()
+}
+
+fn qualified_name(design: &Design, user: &User) -> [String; 2] {
+    let existing = RailPort::of(&user.rail).existing(design, &design.cluster.names.rdma_networks);
+    let name = existing.unwrap_or(&user.attachment);
+    <[&str; 2]>::from(name.split_once('/').unwrap_or(("default", name))).map(str::to_owned)
 }
 
 /// The secondary networks of all pools, as `namespace/name`.
 pub fn all_attachments(design: &Design) -> impl Iterator<Item = String> {
-    design.pools.iter().flat_map(move |pool| {
-        attached_ports(design, pool)
-            .into_iter()
-            .map(move |port| attachment(design, pool, &port).join("/"))
-    })
+    planned_attachments(design, &Topology::plan(design)).into_iter()
 }
 
-/// The name of a rail's secondary network. It matches the name of the address pool, but has the
-/// node pool as its prefix if pools access the same fabrics differently.
-pub fn attachment_name(design: &Design, pool: &Pool, port: &RailPort) -> String {
-    if needs_pool_attachment(design, pool, port) {
-        format!("{}-{}", pool.name, port.name())
-    } else {
-        fabrics_name(design, pool, port)
-    }
-}
-
-/// Whether another pool accesses the same fabrics with a different mode or interface.
-fn needs_pool_attachment(design: &Design, pool: &Pool, port: &RailPort) -> bool {
-    let Some(current) = access(design, pool, port) else { return false };
-    let mut all = design.pools.iter().filter_map(|other| access(design, other, port));
-    all.any(|other| other.0 == current.0 && other != current)
-}
-
-/// The fabrics, the RDMA mode and the master interface of a rail's network.
-type Access<'a> = (&'a [FabricId], RdmaMode, Option<String>);
-
-fn access<'a>(design: &Design, pool: &'a Pool, port: &RailPort) -> Option<Access<'a>> {
-    let rdma = pool.rdma.as_ref()?;
-    Some((&rdma.fabrics, rdma.mode.word(), master(design, pool, port)))
-}
-
-/// The rail name, such as `rail0`, prefixed with the fabric names if pools use different fabrics.
-fn fabrics_name(design: &Design, pool: &Pool, port: &RailPort) -> String {
-    if share_fabrics(design) {
-        return port.name();
-    }
-    let fabrics = pool.rdma.iter().flat_map(|rdma| &rdma.fabrics);
-    let names: Vec<String> = fabrics.map(|f| design.fabrics[*f].name.replace('_', "-")).collect();
-    format!("{}-{}", names.join("-"), port.name())
-}
-
-/// Whether all pools with RDMA are on the same fabrics.
-fn share_fabrics(design: &Design) -> bool {
-    let mut all = design.pools.iter().filter_map(|p| Some(&p.rdma.as_ref()?.fabrics));
-    let first = all.next();
-    all.all(|f| Some(f) == first)
-}
-
-/// The master interface of a secondary network. Only `shared` mode uses one.
-fn master(design: &Design, pool: &Pool, port: &RailPort) -> Option<String> {
-    let shared = pool.rdma.as_ref().is_some_and(|r| matches!(r.mode, Rdma::Shared { .. }));
-    let host = pool.hosts.first().filter(|_| shared)?;
-    rail_ports(design, pool, *host)
-        .iter()
-        .find(|p| p.name() == port.name())
-        .map(|p| p.interface(design))
+/// Like [`all_attachments`], for a design that already has a plan.
+pub(crate) fn planned_attachments(design: &Design, topology: &Topology) -> Vec<String> {
+    let mut users = Vec::from_iter(topology.rails.networks.values().flat_map(|pods| &pods.users));
+    users.retain(|user| user.is_attached);
+    users.sort_by_key(|user| (user.pool, user.rail.index, user.rail.plane));
+    users.into_iter().map(|user| qualified_name(design, user).join("/")).collect()
 }

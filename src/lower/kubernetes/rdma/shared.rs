@@ -7,7 +7,7 @@ use super::super::super::kinds::network_operator::{
     IPoIBNetwork, IPoIBNetworkSpec, MacvlanNetwork, MacvlanNetworkSpec, NicNodePolicySpec,
 };
 use super::super::super::object::Document;
-use super::{Files, PoolRails, Rail, attaches, device_plugin};
+use super::{Files, PoolRails, Rail, device_plugin};
 use crate::design::Network;
 
 /// The file name for the IPoIBNetworks.
@@ -54,7 +54,7 @@ fn config_reason(pool_rails: &PoolRails) -> &'static str {
 /// If pods do not attach to a rail's network, replaces the policy's header comment with one that
 /// explains why.
 fn explain_absent_networks(pool_rails: &PoolRails, mut policy: Document) -> Document {
-    let absent = |r: &&Rail| r.network().is_some() && !attaches(r.input.design(), r.pool, &r.port);
+    let absent = |r: &&Rail| r.network().is_some() && r.attached_network().is_none();
     let Some(rail) = pool_rails.rails.iter().find(absent) else { return policy };
     policy.reasons.retain(|(pointer, _)| !pointer.is_empty());
     policy.because("", absent_network_reason(rail))

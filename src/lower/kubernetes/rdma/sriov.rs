@@ -77,7 +77,7 @@ fn policy(group: &PoolRails, rail: &Rail, vfs: i64) -> Document {
         .namespaced(
             (&rail.pool.at, "rdma"),
             namespace(rail.input.design()),
-            &(policy_name(rail) + &group.suffix),
+            &policy_name(group, rail),
             object,
         )
         .from("/spec/numVfs", rail.pool.at.set("rdma.vfs"))
@@ -88,12 +88,11 @@ fn policy(group: &PoolRails, rail: &Rail, vfs: i64) -> Document {
         )
 }
 
-/// The rail name, prefixed with the pool name if there are several RDMA pools.
-fn policy_name(rail: &Rail) -> String {
-    if rail.input.rdma_pools().count() > 1 {
-        format!("{}-{}", rail.pool.name, rail.name())
-    } else {
-        rail.name()
+fn policy_name(group: &PoolRails, rail: &Rail) -> String {
+    let name = rail.name() + &group.suffix;
+    match group.input.compilation.topology.rails.prefixed.contains(&group.id) {
+        true => format!("{}-{name}", group.pool.name),
+        false => name,
     }
 }
 

@@ -7,8 +7,9 @@ use super::super::super::kinds::{KustomizePatch, PatchTarget};
 use super::super::super::{Artifacts, FolderSettings, object::Document};
 use super::super::rdma::{attached_ports, attachments};
 use super::super::{Input, scheduling};
+use crate::Compilation;
 use crate::base::{Diagnostic, Span};
-use crate::design::{Design, Pool, PoolId, Scheduler, Workload, WorkloadKind};
+use crate::design::{Pool, PoolId, Scheduler, Workload, WorkloadKind};
 use crate::manifests::pods::Amounts;
 use crate::manifests::yaml::Node;
 use crate::manifests::{Manifest, Object, Pods};
@@ -227,7 +228,7 @@ fn missing_fields<'a>(input: &Input, manifest: &'a Manifest) -> Vec<(&'a Object,
         let mut additions = Vec::new();
         for pods in object.pods.iter().filter(|pods| pods.may_start()) {
             if let Some(pool) = shapes.next().and_then(|shape| target_pool(input, shape)) {
-                additions.extend(pod_additions(input.design(), pool, object, pods));
+                additions.extend(pod_additions(input.compilation, pool, object, pods));
             }
         }
         if !additions.is_empty() {
@@ -244,11 +245,11 @@ fn target_pool<'a>(input: &Input<'a>, shape: &PodShape) -> Option<&'a Pool> {
     Some(&input.design().pools[pool])
 }
 
-fn pod_additions(design: &Design, pool: &Pool, object: &Object, pods: &Pods) -> Vec<Addition> {
+fn pod_additions(c: &Compilation, pool: &Pool, object: &Object, pods: &Pods) -> Vec<Addition> {
     let Some(container) = pods.containers().0.first().filter(|_| pods.pointer.is_some()) else {
         return Vec::new();
     };
-    let placed = PlacedPods::of(design, pool, pods, container);
+    let placed = PlacedPods::of(c, pool, pods, container);
     let lacks_ports = placed.could_use_ports(gang_size(object)) && !placed.requests_ports();
     let mut out = if lacks_ports { placed.rails() } else { Vec::new() };
     // RDMA needs IPC_LOCK, whether the manifest or the patch requests the ports.
@@ -281,7 +282,7 @@ const NETWORKS: &str = "k8s.v1.cni.cncf.io/networks";
 
 /// Pods and the pool that they run in.
 struct PlacedPods<'a> {
-    design: &'a Design,
+    c: &'a Compilation,
     pool: &'a Pool,
     pods: &'a Pods,
     /// The first container, which is treated as the main one. `pointer` is its JSON pointer.
@@ -294,11 +295,12 @@ struct PlacedPods<'a> {
 }
 
 impl<'a> PlacedPods<'a> {
-    fn of(design: &'a Design, pool: &'a Pool, pods: &'a Pods, container: &'a Node) -> Self {
+    fn of(c: &'a Compilation, pool: &'a Pool, pods: &'a Pods, container: &'a Node) -> Self {
+        let design = &c.design;
         let requests = pods.requests();
         let host = pool.hosts.first();
         Self {
-            design,
+            c,
             pool,
             pods,
             container,
@@ -316,9 +318,9 @@ impl<'a> PlacedPods<'a> {
     /// Whether the pods would benefit from RDMA. Ray, TensorFlow and XGBoost workers that use only
     /// part of a node rarely use NCCL.
     fn could_use_ports(&self, gang: i64) -> bool {
-        let host_gpus = self.design.hosts[self.pool.hosts[0]].system.gpus().count() as i128;
+        let host_gpus = self.c.design.hosts[self.pool.hosts[0]].system.gpus().count() as i128;
         let is_claimed = self.pods.node.has("spec.resourceClaims")
-            && self.ports.keys().any(|name| resources::by_claim(self.design, self.pool, name));
+            && self.ports.keys().any(|name| resources::by_claim(&self.c.design, self.pool, name));
         self.gpus > 0
             && gang > 1
             && !self.ports.is_empty()
@@ -359,8 +361,8 @@ impl<'a> PlacedPods<'a> {
 
     /// Adds the rails' secondary networks, unless the pods already have the Multus annotation.
     fn networks(&self) -> Option<Addition> {
-        let ports = attached_ports(self.design, self.pool);
-        let names = attachments(self.design, self.pool, &ports);
+        let ports = attached_ports(self.c, self.pool);
+        let names = attachments(self.c, self.pool, &ports);
         let node = &self.pods.node;
         if names.is_empty() || node.at(&["metadata", "annotations", NETWORKS]).is_some() {
             return None;

@@ -227,12 +227,16 @@ impl Template<'_> {
         if has_static_ips {
             self.with_addresses(&ports)
         } else {
-            Some(attachments(self.input.design(), self.pool, &ports))
+            Some(attachments(self.input.compilation, self.pool, &ports))
         }
     }
 
     fn attached_ports(&self) -> Vec<RailPort> {
-        if self.workload.rdma { attached_ports(self.input.design(), self.pool) } else { Vec::new() }
+        if self.workload.rdma {
+            attached_ports(self.input.compilation, self.pool)
+        } else {
+            Vec::new()
+        }
     }
 
     fn with_addresses(&self, ports: &[RailPort]) -> Option<String> {
@@ -251,7 +255,7 @@ impl Template<'_> {
     /// The Multus entry for a port, with the pod's static IP address if it has one.
     fn with_address(&self, workload: WorkloadId, port: &RailPort) -> Value {
         let d = self.input.design();
-        let [namespace, name] = attachment(d, self.pool, port);
+        let [namespace, name] = attachment(self.input.compilation, self.pool, port);
         let mut entry = json!({ "namespace": namespace, "name": name });
         if let Some(network) = self.static_network(port)
             && let Some(address) = workload_address(self.input.compilation, workload, network)

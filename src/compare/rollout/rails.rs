@@ -1,0 +1,47 @@
+//! Changes the address pools of rails, whose running pods keep their addresses.
+
+use std::collections::BTreeSet;
+
+use super::super::plan::Host;
+use super::super::{Change, ChangeKind, Impact};
+use super::{Action, Rollout, Task, select, subject};
+
+fn changes_pool(change: &Change, impact: Impact) -> bool {
+    change.file == "kubernetes/rails/ippools.yaml"
+        && matches!(change.what, ChangeKind::Fields { .. })
+        && change.impact == impact
+}
+
+impl<'a> Rollout<'a> {
+    /// The hosts whose pods get new addresses, including the hosts that have just joined.
+    fn renumbered_hosts(&self, changes: &[&Change]) -> Vec<&'a Host> {
+        let pools = select(changes.to_vec(), |change| changes_pool(change, Impact::JobRestart));
+        let names = BTreeSet::from_iter(self.touched(pools).into_iter().map(|host| &host.pool));
+        select(&self.after.hosts, |host| !host.maintenance && names.contains(&host.pool))
+    }
+
+    pub(super) fn detach_pods(&self, task: &mut Task, changes: &[&Change]) {
+        let hosts = self.renumbered_hosts(changes);
+        if hosts.is_empty() {
+            return;
+        }
+        task.note("stop the pods on the rails first, so that no address is used twice");
+        task.actions.extend(self.checkpoints(&hosts));
+        task.actions.push(Action::operate("detach", &hosts));
+    }
+
+    pub(super) fn attach_pods(&self, task: &mut Task, changes: &[&Change]) {
+        let hosts = self.renumbered_hosts(changes);
+        if !hosts.is_empty() {
+            task.actions.push(Action::operate("blocks", &[]));
+            task.actions.push(Action::operate("uncordon", &hosts));
+        }
+
+        let narrowed = select(changes.to_vec(), |own| changes_pool(own, Impact::RollingRestart));
+        task.ask_for(
+            "restart each pod whose annotation k8s.v1.cni.cncf.io/network-status has an address \
+            in the `exclusions` of:",
+            narrowed.into_iter().map(subject),
+        );
+    }
+}

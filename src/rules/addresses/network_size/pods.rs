@@ -1,0 +1,150 @@
+//! Compares the pods that can attach to a rail with the addresses that the plan leaves for them.
+
+use std::collections::BTreeSet;
+
+use super::RULE;
+use crate::base::names::{count_of, grouped};
+use crate::base::{Diagnostic, Report, Severity};
+use crate::design::{Edit, Existing, Ipam, Network, Pool, Rdma, replan};
+use crate::lock::declared;
+use crate::rules::Context;
+use crate::topology::addresses::capacity;
+use crate::topology::rails::blocks::Blocks;
+use crate::topology::rails::{PodNetwork, User};
+
+pub(super) fn check(cx: &Context, report: &mut Report) {
+    // The elements of an array usually have the same fault.
+    let mut reported = BTreeSet::new();
+    for (id, network) in cx.networks() {
+        let Some(pods) = cx.topology.rails.networks.get(&id) else { continue };
+        let is_valid = |user: &&User| user.is_attached && cx.design.pools[user.pool].sound;
+        let largest = pods.users.iter().filter(is_valid).max_by_key(|user| user.needed(cx.design));
+        let Some(user) = largest else { continue };
+
+        let rail = Rail { network, pods, user, pool: &cx.design.pools[user.pool] };
+        let Some(found) = rail.check() else { continue };
+        if !reported.insert((declared(network.written_name()), found.severity)) {
+            continue;
+        }
+
+        if rail.was_always_an_error() {
+            report.push(found);
+        } else if !cx.design.cluster.has(Existing::NetworkOperator) {
+            report.push(found.since("0.6.0"));
+        }
+    }
+}
+
+/// A rail network, and the pool that needs the most addresses per host on it.
+struct Rail<'a> {
+    network: &'a Network,
+    pods: &'a PodNetwork,
+    user: &'a User,
+    pool: &'a Pool,
+}
+
+impl Rail<'_> {
+    fn check(&self) -> Option<Diagnostic> {
+        let demand = self.pods.demand;
+        if self.network.is_pairs() {
+            return (self.user.advertised() > 1).then(|| self.one_address_per_port());
+        }
+
+        let Some(blocks) = &self.pods.blocks else {
+            // The design does not say which addresses a DHCP server or a manifest gives to pods.
+            let is_short = self.network.ipam == Ipam::Whereabouts && self.pods.free < demand.total;
+            return (is_short || self.was_always_an_error()).then(|| self.too_small(demand.total));
+        };
+
+        if blocks.fit(demand) {
+            let is_capped = u128::from(blocks.size) < self.user.advertised();
+            return is_capped.then(|| self.fewer_than_advertised(blocks));
+        }
+        Some(match blocks.best_size {
+            Some(_) => self.outgrown(blocks),
+            None => self.too_small(demand.hosts * demand.needed),
+        })
+    }
+
+    /// Earlier versions counted only the virtual functions of one pool.
+    fn was_always_an_error(&self) -> bool {
+        let mut users = self.pods.users.iter().filter(|user| user.mode.functions().is_some());
+        users.any(|user| match self.network.host_prefix {
+            None => capacity(self.network) < user.hosts * user.advertised(),
+            Some(_) => self.network.is_pairs() && user.advertised() > 1,
+        })
+    }
+
+    fn field(&self) -> &'static str {
+        match self.user.mode {
+            Rdma::Shared { .. } => "rdma.per_host",
+            _ => "rdma.vfs",
+        }
+    }
+
+    fn limit_to(&self, pods: u32) -> Edit {
+        self.pool.at.edit(self.field(), pods)
+    }
+
+    fn one_address_per_port(&self) -> Diagnostic {
+        let pods = self.user.advertised();
+        let noun = if self.user.mode.functions().is_some() { "virtual functions" } else { "pods" };
+        RULE.diagnostic(format!(
+            "pool `{}` has {pods} {noun} per port, but network `{}` has only one address per port",
+            self.pool.name, self.network.name
+        ))
+        .at(self.pool.at.field(self.field()), format!("{pods} pods per port"))
+        .at(
+            self.network.at.field("host_prefix"),
+            "two addresses: one for the leaf and one for a pod",
+        )
+        .suggest(self.limit_to(1).noting("one pod per node on each rail"))
+    }
+
+    fn too_small(&self, needed: u128) -> Diagnostic {
+        let demand = self.pods.demand;
+        let free = grouped(self.pods.free as i128);
+        let blocks = if self.pods.free >= needed { " in whole blocks" } else { "" };
+        RULE.diagnostic(format!(
+            "network `{}` has {free} addresses for pods, but the pods on {} need {}{blocks}",
+            self.network.name,
+            count_of(demand.hosts as usize, "host"),
+            grouped(needed as i128)
+        ))
+        .at(self.network.at.field("cidr"), format!("{free} free addresses"))
+        .at(self.pool.at.field("rdma"), format!("{} per host", demand.needed))
+        .help("use a larger range for `cidr`")
+    }
+
+    fn outgrown(&self, blocks: &Blocks) -> Diagnostic {
+        let demand = self.pods.demand;
+        RULE.diagnostic(format!(
+            "network `{}` is locked to {} of {} pod addresses, but needs {} of at least {}",
+            self.network.name,
+            count_of(blocks.nodes as usize, "block"),
+            blocks.size,
+            count_of(demand.hosts as usize, "block"),
+            demand.needed
+        ))
+        .at(self.network.at.field("cidr"), "one block per host")
+        .why("after a change of the block size, new pods can get the addresses of running pods")
+        .help(format!(
+            "run `{}`, then follow `aic rollout`, which first stops the attached pods",
+            replan(&declared(self.network.written_name()))
+        ))
+    }
+
+    fn fewer_than_advertised(&self, blocks: &Blocks) -> Diagnostic {
+        RULE.diagnostic(format!(
+            "pool `{}` admits {} pods per port, but network `{}` has {} addresses per host",
+            self.pool.name,
+            self.user.advertised(),
+            self.network.name,
+            blocks.size
+        ))
+        .with_severity(Severity::Advice)
+        .at(self.pool.at.field("rdma"), "uses the default of `per_host`")
+        .why("each GPU has an address, but further pods would be scheduled and then fail to start")
+        .suggest(self.limit_to(blocks.size))
+    }
+}
