@@ -138,15 +138,31 @@ pub fn list(artifacts: &Artifacts) -> Images {
         for document in documents {
             let mut value = document.value.clone();
             remove_disabled(&mut value);
-            walk(&mut value, &mut |reference| {
-                let sources = out.entry(reference.text()).or_default();
+            let mut images = Vec::new();
+            walk(&mut value, &mut |reference| images.push(reference.text()));
+            operand_images(&value, &mut images);
+
+            for image in images {
+                let sources = out.entry(image).or_default();
                 if !sources.contains(&document.source) {
                     sources.push(document.source.clone());
                 }
-            });
+            }
         }
     }
     out
+}
+
+/// Collects the images in fields such as `devicePluginImage`. Like the images of charts, they reach
+/// a mirror through the container runtime.
+fn operand_images(value: &Value, images: &mut Vec<String>) {
+    for (key, inner) in value.as_object().into_iter().flatten() {
+        let image = inner.as_str().filter(|text| {
+            text.split_once('/').is_some_and(|(host, _)| is_registry(host) && !host.ends_with(':'))
+        });
+        images.extend(image.filter(|_| key.ends_with("Image")).map(str::to_owned));
+        operand_images(inner, images);
+    }
 }
 
 /// Removes the operands that an operator does not start.

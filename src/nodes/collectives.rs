@@ -116,10 +116,16 @@ fn verbs_env(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<Variable> 
     env
 }
 
-/// Selects RoCE v2 over IPv4 and the traffic class that the switches expect.
+/// Selects RoCE v2, the address family of the rails, and the traffic class that the switches expect.
 fn roce(design: &Design, pool: &Pool) -> impl Iterator<Item = Variable> {
     let mark = fabrics(design, pool).find_map(Fabric::congestion);
+    let rails = design.layouts.of(pool).iter().flat_map(|layout| &layout.rails);
+    let networks = Vec::from_iter(rails.filter_map(|rail| rail.network));
+    let is_ipv6 = !networks.is_empty()
+        && networks.iter().all(|id| design.networks[*id].cidr.addr().is_ipv6());
+    let family = if is_ipv6 { "AF_INET6" } else { "AF_INET" };
+
     let variables =
-        [("NCCL_IB_ROCE_VERSION_NUM", "2".into()), ("NCCL_IB_ADDR_FAMILY", "AF_INET".into())];
+        [("NCCL_IB_ROCE_VERSION_NUM", "2".into()), ("NCCL_IB_ADDR_FAMILY", family.into())];
     variables.into_iter().chain(mark.map(|mark| ("NCCL_IB_TC", mark.traffic_class().to_string())))
 }

@@ -73,6 +73,12 @@ impl Rail {
         Function { design, fabric: &design.fabrics[self.fabric], port: self.port, plane: 0 }.nic()
     }
 
+    /// The MTU of the pods on an Ethernet rail.
+    pub fn mtu(&self, design: &Design) -> i64 {
+        let of_fabric = design.fabrics[self.fabric].mtu;
+        self.network.map_or(of_fabric, |id| design.networks[id].mtu.min(of_fabric))
+    }
+
     pub fn selector(&self, mode: Rdma) -> Selector<'_> {
         Selector::of(&self.identity, mode)
     }

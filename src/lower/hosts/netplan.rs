@@ -8,7 +8,8 @@ use super::super::object::Document;
 use super::document;
 use crate::Compilation;
 use crate::base::parallel;
-use crate::design::{Addressing, Design, Fabric, FabricId, HostId, Pool, PoolId, PortRef};
+use crate::design::devices::Ports;
+use crate::design::{Addressing, Design, Fabric, FabricId, HostId, Pool, PoolId, PortRef, Rdma};
 use crate::topology::addresses::{Address, interface, port_interface};
 use crate::topology::nics::is_named_for_pods;
 
@@ -53,6 +54,7 @@ pub fn network_of_host(c: &Compilation, host: HostId) -> Option<Network> {
     }
     if let Some(pool) = c.nodes.pool_of_host[host] {
         links.add_rails(c, pool, host);
+        links.set_mtu_of_pods(&c.design, &c.design.pools[pool]);
     }
     links.match_by_mac(&c.design.hosts[host].macs);
     links.network()
@@ -143,6 +145,19 @@ impl Links {
                 if needs_mtu || is_named_for_pods(&c.design, pool, *id, *port) {
                     self.add_rail(&c.design, fabric, *port);
                 }
+            }
+        }
+    }
+
+    /// With `host_device`, a port moves into its pod with the MTU that it has on the host.
+    fn set_mtu_of_pods(&mut self, design: &Design, pool: &Pool) {
+        let layouts = Ports::each(design, pool).filter(|ports| ports.mode == Rdma::HostDevice);
+        for rail in layouts.flat_map(|ports| &ports.layout.rails) {
+            if let Some(link) = self.ethernets.get_mut(&rail.identity.interface)
+                && link.accept_ra.is_some()
+                && design.fabrics[rail.fabric].is_ethernet()
+            {
+                link.mtu = Some(rail.mtu(design));
             }
         }
     }

@@ -1,5 +1,6 @@
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::Fabric;
+use crate::design::Network;
 use crate::manifests::Object;
 use crate::manifests::kinds;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, addresses, report_all};
@@ -20,7 +21,25 @@ const HEADERS: i64 = 104;
 /// Valid InfiniBand MTUs, with and without the IPoIB header.
 const INFINIBAND: [i64; 4] = [2044, 2048, 4092, 4096];
 
+/// The MTU that a rail network sets for its pods, if it has no effect or limits the payload.
+fn check_rail(cx: &Context, network: &Network) -> Option<Diagnostic> {
+    let fabric = &cx.design.fabrics[network.fabric];
+    let at =
+        network.at.set("mtu").filter(|_| payload_size(network.mtu) < payload_size(fabric.mtu))?;
+
+    let effect = match fabric.is_infiniband() {
+        true => "has no effect on pods, because the subnet manager sets their MTU".to_owned(),
+        false => format!("limits the RDMA payload to {} bytes", payload_size(network.mtu)),
+    };
+    let message =
+        format!("network `{}` has an MTU of {}, which {effect}", network.name, network.mtu);
+    let found = RULE.diagnostic_since("0.6.0", at, message).with_severity(Severity::Warning);
+    Some(found.suggest(network.at.removal("mtu")))
+}
+
 fn check(cx: &Context, report: &mut Report) {
+    let mut rails = cx.networks().filter(|(id, _)| cx.topology.rails.networks.contains_key(id));
+    report.extend(rails.find_map(|(_, network)| check_rail(cx, network)));
     report.extend(
         cx.of_kind(&[kinds::SRIOV_NETWORK_NODE_POLICY])
             .filter_map(|policy| check_manifest(cx, policy)),

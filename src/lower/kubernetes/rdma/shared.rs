@@ -78,7 +78,7 @@ pub(super) fn ipoib(rail: &Rail, network: &Network, ipam: String) -> Document {
 }
 
 pub(super) fn macvlan(rail: &Rail, network: &Network, ipam: String) -> Document {
-    let (master, mtu) = (rail.interface(), rail.fabric().mtu);
+    let (master, mtu) = (rail.interface(), rail.planned.mtu(rail.input.design()));
     let plugin = json!({ "type": "macvlan", "master": master, "mode": "bridge", "mtu": mtu });
     if let Some(document) = super::chain::attachment(rail, network, plugin, &ipam) {
         return document;

@@ -106,7 +106,7 @@ fn policy_spec(group: &PoolRails, rail: &Rail, vfs: i64) -> SriovNetworkNodePoli
         is_rdma: true,
         num_vfs: vfs,
         // On InfiniBand, the fabric sets the MTU.
-        mtu: (!rail.infiniband()).then_some(rail.fabric().mtu),
+        mtu: (!rail.infiniband()).then(|| rail.planned.mtu(rail.input.design())),
         priority: 90,
     }
 }
