@@ -1,8 +1,10 @@
-"""Checks that nodes get the planned GPUs from NVIDIA's programs, and that pods see their RDMA devices."""
+"""Checks that nodes get their planned GPUs, RDMA rails and virtual IP address from the real programs."""
 
 import gpus
 import rdma
+import vip
+from rails import scenarios, training
 
 from runner import main
 
-main(gpus.TESTS | rdma.TESTS)
+main(gpus.TESTS | rdma.TESTS | scenarios.TESTS | training.TESTS | vip.TESTS)

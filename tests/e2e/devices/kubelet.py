@@ -1,4 +1,4 @@
-"""A mock kubelet that counts the healthy devices of each plugin that registers."""
+"""A mock kubelet that counts or allocates the healthy devices of each plugin that registers."""
 
 import contextlib
 from concurrent.futures import ThreadPoolExecutor
@@ -19,23 +19,42 @@ def fields(message):
         message = message[2 + size :]
 
 
-def count_devices(socket):
-    with grpc.insecure_channel(f"unix://{socket}", [("grpc.default_authority", "localhost")]) as plugin:
+def connect(socket):
+    return grpc.insecure_channel(f"unix://{socket}", [("grpc.default_authority", "localhost")])
+
+
+def healthy_devices(socket):
+    with connect(socket) as plugin:
         response = next(plugin.unary_stream("/v1beta1.DevicePlugin/ListAndWatch")(b"", timeout=30))
 
     devices = [dict(fields(device)) for _, device in fields(response)]
-    return len({device[DEVICE_ID] for device in devices if device[DEVICE_HEALTH] == b"Healthy"})
+    return sorted({device[DEVICE_ID].decode() for device in devices if device[DEVICE_HEALTH] == b"Healthy"})
+
+
+def count_devices(socket):
+    return str(len(healthy_devices(socket)))
+
+
+def first_field(data):
+    return bytes([1 << 3 | 2, len(data)]) + data
+
+
+def allocate_each(socket):
+    """Maps each healthy device to the plugin's encoded answer for a container that requests this device."""
+    with connect(socket) as plugin:
+        allocate = plugin.unary_unary("/v1beta1.DevicePlugin/Allocate")
+        return {name: allocate(first_field(first_field(name.encode())), timeout=30) for name in healthy_devices(socket)}
 
 
 @contextlib.contextmanager
-def serve(directory):
+def serve(directory, inspect=count_devices):
     """Yields the node's extended resources. A resource is added before its registration returns."""
     resources = {}
 
     def register(message, _context):
         request = dict(fields(message))
         socket = directory / request[REQUEST_ENDPOINT].decode()
-        resources[request[REQUEST_RESOURCE].decode()] = str(count_devices(socket))
+        resources[request[REQUEST_RESOURCE].decode()] = inspect(socket)
         return b""
 
     methods = {"Register": grpc.unary_unary_rpc_method_handler(register)}

@@ -55,7 +55,7 @@ class Root:
 
     def start(self, command, environment, output=subprocess.PIPE):
         return subprocess.Popen(
-            [shutil.which("timeout"), "--foreground", "900", shutil.which("chroot"), self.directory, *command],
+            [shutil.which("timeout"), "--foreground", "1800", shutil.which("chroot"), self.directory, *command],
             env=environment | ENVIRONMENT,
             stdin=subprocess.DEVNULL,
             stdout=output,

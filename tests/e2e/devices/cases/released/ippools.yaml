@@ -1,0 +1,167 @@
+apiVersion: nv-ipam.nvidia.com/v1alpha1
+kind: IPPool
+metadata:
+  name: rail0
+  namespace: nvidia-network-operator
+  annotations:
+    aic.local/source: network.rail[0]
+  labels:
+    app.kubernetes.io/managed-by: aic
+spec:
+  subnet: 172.16.0.0/24
+  # 2 hosts use 254 of the 254 usable addresses.
+  perNodeBlockSize: 127
+  nodeSelector:
+    nodeSelectorTerms:
+    - matchExpressions:
+      - key: aic.local.node-restriction.kubernetes.io/pool
+        operator: In
+        values:
+        - gpus
+---
+apiVersion: nv-ipam.nvidia.com/v1alpha1
+kind: IPPool
+metadata:
+  name: rail1
+  namespace: nvidia-network-operator
+  annotations:
+    aic.local/source: network.rail[1]
+  labels:
+    app.kubernetes.io/managed-by: aic
+spec:
+  subnet: 172.16.1.0/24
+  # 2 hosts use 254 of the 254 usable addresses.
+  perNodeBlockSize: 127
+  nodeSelector:
+    nodeSelectorTerms:
+    - matchExpressions:
+      - key: aic.local.node-restriction.kubernetes.io/pool
+        operator: In
+        values:
+        - gpus
+---
+apiVersion: nv-ipam.nvidia.com/v1alpha1
+kind: IPPool
+metadata:
+  name: rail2
+  namespace: nvidia-network-operator
+  annotations:
+    aic.local/source: network.rail[2]
+  labels:
+    app.kubernetes.io/managed-by: aic
+spec:
+  subnet: 172.16.2.0/24
+  # 2 hosts use 254 of the 254 usable addresses.
+  perNodeBlockSize: 127
+  nodeSelector:
+    nodeSelectorTerms:
+    - matchExpressions:
+      - key: aic.local.node-restriction.kubernetes.io/pool
+        operator: In
+        values:
+        - gpus
+---
+apiVersion: nv-ipam.nvidia.com/v1alpha1
+kind: IPPool
+metadata:
+  name: rail3
+  namespace: nvidia-network-operator
+  annotations:
+    aic.local/source: network.rail[3]
+  labels:
+    app.kubernetes.io/managed-by: aic
+spec:
+  subnet: 172.16.3.0/24
+  # 2 hosts use 254 of the 254 usable addresses.
+  perNodeBlockSize: 127
+  nodeSelector:
+    nodeSelectorTerms:
+    - matchExpressions:
+      - key: aic.local.node-restriction.kubernetes.io/pool
+        operator: In
+        values:
+        - gpus
+---
+apiVersion: nv-ipam.nvidia.com/v1alpha1
+kind: IPPool
+metadata:
+  name: rail4
+  namespace: nvidia-network-operator
+  annotations:
+    aic.local/source: network.rail[4]
+  labels:
+    app.kubernetes.io/managed-by: aic
+spec:
+  subnet: 172.16.4.0/24
+  # 2 hosts use 254 of the 254 usable addresses.
+  perNodeBlockSize: 127
+  nodeSelector:
+    nodeSelectorTerms:
+    - matchExpressions:
+      - key: aic.local.node-restriction.kubernetes.io/pool
+        operator: In
+        values:
+        - gpus
+---
+apiVersion: nv-ipam.nvidia.com/v1alpha1
+kind: IPPool
+metadata:
+  name: rail5
+  namespace: nvidia-network-operator
+  annotations:
+    aic.local/source: network.rail[5]
+  labels:
+    app.kubernetes.io/managed-by: aic
+spec:
+  subnet: 172.16.5.0/24
+  # 2 hosts use 254 of the 254 usable addresses.
+  perNodeBlockSize: 127
+  nodeSelector:
+    nodeSelectorTerms:
+    - matchExpressions:
+      - key: aic.local.node-restriction.kubernetes.io/pool
+        operator: In
+        values:
+        - gpus
+---
+apiVersion: nv-ipam.nvidia.com/v1alpha1
+kind: IPPool
+metadata:
+  name: rail6
+  namespace: nvidia-network-operator
+  annotations:
+    aic.local/source: network.rail[6]
+  labels:
+    app.kubernetes.io/managed-by: aic
+spec:
+  subnet: 172.16.6.0/24
+  # 2 hosts use 254 of the 254 usable addresses.
+  perNodeBlockSize: 127
+  nodeSelector:
+    nodeSelectorTerms:
+    - matchExpressions:
+      - key: aic.local.node-restriction.kubernetes.io/pool
+        operator: In
+        values:
+        - gpus
+---
+apiVersion: nv-ipam.nvidia.com/v1alpha1
+kind: IPPool
+metadata:
+  name: rail7
+  namespace: nvidia-network-operator
+  annotations:
+    aic.local/source: network.rail[7]
+  labels:
+    app.kubernetes.io/managed-by: aic
+spec:
+  subnet: 172.16.7.0/24
+  # 2 hosts use 254 of the 254 usable addresses.
+  perNodeBlockSize: 127
+  nodeSelector:
+    nodeSelectorTerms:
+    - matchExpressions:
+      - key: aic.local.node-restriction.kubernetes.io/pool
+        operator: In
+        values:
+        - gpus
