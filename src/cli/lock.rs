@@ -381,8 +381,11 @@ impl<'a> Site<'a> {
 
 /// Returns a warning if a build without a lock file changes assignments in the previous bundle.
 pub fn unlocked_moves_warning(dir: &Path, c: &Compilation) -> Option<String> {
-    if c.design.lock.exists || !is_bundle(dir) {
+    if !is_bundle(dir) {
         return None;
+    }
+    if c.design.lock.exists {
+        return derived_blocks_warning(dir, c);
     }
 
     let moved = match read_bundle(c, dir) {
@@ -400,4 +403,28 @@ pub fn unlocked_moves_warning(dir: &Path, c: &Compilation) -> Option<String> {
             Price::of(&moved)
         )
     })
+}
+
+/// An older lock does not say which of its hosts used the rails, so an edit can mislead the plan.
+fn derived_blocks_warning(dir: &Path, c: &Compilation) -> Option<String> {
+    if !c.design.lock.predates_rails() {
+        return None;
+    }
+    let text = Disk { root: dir.to_owned() }.read("kubernetes/rails/ippools.yaml")?;
+    let deployed: Vec<serde_json::Value> = serde_saphyr::from_multiple(&text).ok()?;
+
+    for (id, pods) in &c.topology.rails.networks {
+        let network = &c.design.networks[*id];
+        let old = deployed.iter().find(|pool| pool["spec"]["subnet"] == network.cidr.to_string());
+        if let (Some(old), Some(blocks)) = (old, &pods.blocks)
+            && old["spec"]["perNodeBlockSize"] != blocks.size
+        {
+            return Some(format!(
+                "warning: the previous bundle has another block size on network `{}`. To keep it, \
+                restore the lock file, and build the deployed design once before you change it",
+                network.name
+            ));
+        }
+    }
+    None
 }

@@ -13,6 +13,7 @@ use super::impact::manifest_releases::Paths;
 use super::impact::{self, Fact, UNKNOWN, When, gitops, overrides, versions};
 use super::objects::{self, Object, Objects, kind_of};
 use super::provenance::{Override, Provenance};
+use super::rail_policies;
 use super::{
     Change, ChangeKind, Impact, Plan, Side, Texts, Touched, charts, is_derived, is_for_people,
     scope, tables,
@@ -48,6 +49,7 @@ pub(super) fn changes(
     let controllers = [old, new].map(controller);
     let mut analyzer = ImpactAnalyzer {
         before,
+        after,
         scope: &scope,
         maps,
         old,
@@ -114,6 +116,7 @@ pub(super) fn controller(side: &Side) -> &'static str {
 /// Determines the impact of each difference.
 struct ImpactAnalyzer<'a> {
     before: &'a Plan,
+    after: &'a Plan,
     scope: &'a scope::Scope<'a>,
     maps: &'a [Provenance; 2],
     uses_flux: bool,
@@ -257,7 +260,9 @@ impl ImpactAnalyzer<'_> {
             crate::addons::operators::named(release).is_none()
                 && !gitops::installs(self.old, release)
         });
-        self.add(subject, kind, (!is_new_release).then(|| fact_of(object, When::Added)));
+        let selected = rail_policies::selected(&object.value, self.after, self.before);
+        let is_harmless = is_new_release || selected.is_some_and(|hosts| hosts.is_empty());
+        self.add(subject, kind, (!is_harmless).then(|| fact_of(object, When::Added)));
     }
 
     /// Analyzes an object that is in both bundles. `before` is its old name if it was renamed.
@@ -364,7 +369,15 @@ impl ImpactAnalyzer<'_> {
             };
             (fact, field)
         };
+        let selects_same_hosts = || {
+            let old = rail_policies::selected(&sides[0].value, self.before, self.after);
+            old.is_some()
+                && old == rail_policies::selected(&sides[1].value, self.after, self.before)
+        };
         let relevant = fields.iter().filter(|field| {
+            if field.path.starts_with("spec.nodeSelector") && selects_same_hosts() {
+                return false;
+            }
             !self.still_fits(name, field)
                 && !self.names_default_class(name, field)
                 && !is_inert(field)

@@ -19,6 +19,7 @@ pub mod objects;
 mod plan;
 mod provenance;
 mod provides;
+mod rail_policies;
 mod released;
 pub(crate) mod releases;
 pub mod report;

@@ -6,8 +6,11 @@ use regex::Regex;
 pub(super) fn have_same_task(path: &str, old: &str, new: &str) -> bool {
     let ["hosts", _, name] = path.split('/').collect::<Vec<_>>()[..] else { return false };
     match name {
-        // This script has no settings.
-        "peers.sh" => true,
+        // The only setting of this script is the list of hosts that it skips.
+        "peers.sh" => {
+            let skips_hosts = |line: &&str| line.ends_with(") exit 0 ;;");
+            old.lines().find(skips_hosts) == new.lines().find(skips_hosts)
+        }
         "services.sh" => stopped_units(old) == stopped_units(new),
         _ if name.ends_with(".sh") => {
             DiskTask::read(old).is_some_and(|task| DiskTask::read(new) == Some(task))

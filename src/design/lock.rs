@@ -221,7 +221,8 @@ impl Lock {
         self.generation() >= defaults
     }
 
-    /// Whether the rails must be derived from the locked hosts, as versions before 0.6 planned them.
+    /// Whether the rails must be derived from the locked hosts, as versions before 0.6 planned
+    /// them.
     pub(crate) fn predates_rails(&self) -> bool {
         !self.has(Defaults::GROWING_RAILS) && self.rails.is_empty()
     }

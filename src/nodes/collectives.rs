@@ -3,6 +3,7 @@
 //! settings with them.
 
 use super::resources::RailPort;
+use crate::design::devices::identity::PortIdentity;
 use crate::design::devices::layouts::Layout;
 use crate::design::{Design, Fabric, FabricId, FabricWord, GpuVendor, Pool, Rdma, ShapeWord};
 
@@ -34,21 +35,29 @@ pub fn rail_only(design: &Design, pool: &Pool) -> bool {
     fabrics(design, pool).any(|f| f.topology.word() == ShapeWord::RailOnly)
 }
 
-/// The host's RDMA device names for the rails. Empty unless pods share the host's devices, and
-/// all systems of the pool declare the same names.
+/// The host's RDMA device names for the rails. Empty unless pods share the host's devices and the
+/// system declares their names.
 pub fn devices(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<String> {
     let shared = pool.rdma.as_ref().is_some_and(|r| matches!(r.mode, Rdma::Shared { .. }));
     if !shared {
         return Vec::new();
     }
 
-    let names_in = |layout: &Layout| -> Option<Vec<String>> {
-        let used = layout.rails.iter().filter(|rail| ports.iter().any(|p| p.name() == rail.name()));
-        used.map(|rail| rail.identity.rdma_device.clone()).collect()
+    let name = |rail: &RailPort| {
+        let fabric = &design.fabrics[rail.fabric];
+        PortIdentity::of(design, fabric, rail.port, rail.plane.unwrap_or(0)).rdma_device
     };
-    let mut all = design.layouts.of(pool).iter().map(names_in);
-    let first = all.next().flatten();
-    if all.all(|names| names == first) { first.unwrap_or_default() } else { Vec::new() }
+    ports.iter().map(name).collect::<Option<_>>().unwrap_or_default()
+}
+
+/// Like [`devices`], but empty unless all hosts of the pool have the same names.
+pub(crate) fn common_devices(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<String> {
+    let names = |layout: &Layout| {
+        Vec::from_iter(layout.rails.iter().map(|rail| rail.identity.rdma_device.clone()))
+    };
+    let are_alike =
+        design.layouts.of(pool).windows(2).all(|pair| names(&pair[0]) == names(&pair[1]));
+    if are_alike { devices(design, pool, ports) } else { Vec::new() }
 }
 
 /// The P_Key index of the pods' partition on a port that belongs to all partitions. It follows the
@@ -105,7 +114,7 @@ fn verbs_env(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<Variable> 
     let cross = if rail_only(design, pool) || has_planes { "0" } else { "2" };
     let mut env: Vec<Variable> = vec![(net.0, net.1.into()), ("NCCL_CROSS_NIC", cross.into())];
     env.extend(pkey_index(design, pool).map(|index| ("NCCL_IB_PKEY", index.to_string())));
-    let devices = devices(design, pool, ports);
+    let devices = common_devices(design, pool, ports);
     if !devices.is_empty() {
         env.push(("NCCL_IB_HCA", format!("={}", devices.join(","))));
     }
@@ -116,7 +125,8 @@ fn verbs_env(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<Variable> 
     env
 }
 
-/// Selects RoCE v2, the address family of the rails, and the traffic class that the switches expect.
+/// Selects RoCE v2, the address family of the rails, and the traffic class that the switches
+/// expect.
 fn roce(design: &Design, pool: &Pool) -> impl Iterator<Item = Variable> {
     let mark = fabrics(design, pool).find_map(Fabric::congestion);
     let rails = design.layouts.of(pool).iter().flat_map(|layout| &layout.rails);

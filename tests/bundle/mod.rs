@@ -13,6 +13,7 @@ pub mod install_sim;
 pub mod openapi;
 pub mod other_versions;
 pub mod provision;
+pub mod rails;
 pub mod readers;
 pub mod readme_design;
 pub mod references;

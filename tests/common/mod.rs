@@ -214,3 +214,33 @@ pub fn assert_findings(found: &[String], expected: &[&str]) {
     let all_match = found.iter().zip(expected).all(|(line, text)| line.contains(text));
     assert!(found.len() == expected.len() && all_match, "{found:#?}");
 }
+
+/// The YAML documents of a file in a bundle. A missing file has none.
+pub fn documents(bundle: &StringMap, path: &str) -> Vec<serde_json::Value> {
+    bundle.get(path).map_or_else(Vec::new, |text| serde_saphyr::from_multiple(text).unwrap())
+}
+
+/// The elements of a JSON array, or none for any other value.
+pub fn items(value: &serde_json::Value) -> &[serde_json::Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// A project with only this design.
+pub fn project(design: &str) -> StringMap {
+    with_file(&StringMap::new(), "cluster.aic", design)
+}
+
+/// Compares the bundles of two projects.
+pub fn compared(old: &StringMap, new: &StringMap) -> aic::compare::Comparison {
+    let bundles = [old, new].map(|files| build_bundle(&checked(files)));
+    let [old, new] = bundles
+        .each_ref()
+        .map(|texts| aic::compare::Side { paths: texts.keys().cloned().collect(), texts });
+    aic::compare::compare(&old, &new).unwrap()
+}
+
+/// The commands and instructions of a rollout, one per line.
+pub fn commands(comparison: &aic::compare::Comparison) -> String {
+    let steps = aic::compare::rollout::steps(comparison).into_iter();
+    Vec::from_iter(steps.flat_map(|step| step.commands)).join("\n")
+}

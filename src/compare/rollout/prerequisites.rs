@@ -1,5 +1,8 @@
 //! What the user must provide before the new bundle can work.
 
+use std::collections::BTreeSet;
+
+use super::super::tables::columns;
 use super::super::{ChangeKind, Side};
 use super::{Action, Rollout, Task};
 use crate::base::escape::shell_word;
@@ -9,6 +12,8 @@ pub(in crate::compare) struct Prerequisites {
     objects: Vec<RequiredObject>,
     /// The README's items for new storage, such as an export.
     storage: Vec<String>,
+    /// The hosts that have a new port without a MAC address in `hosts/nics.csv`.
+    unnamed_ports: BTreeSet<String>,
 }
 
 /// A Secret or ConfigMap that only the user can create.
@@ -58,14 +63,35 @@ impl Prerequisites {
                 storage.push(item.to_owned());
             }
         }
-        Self { objects, storage }
+        Self { objects, storage, unnamed_ports: hosts_with_unnamed_ports([old, new]) }
     }
+}
+
+fn hosts_with_unnamed_ports(sides: [&Side; 2]) -> BTreeSet<String> {
+    let [old, new] = sides.map(|side| side.read("hosts/nics.csv").unwrap_or_default());
+    if old == new {
+        return BTreeSet::new();
+    }
+    let known = BTreeSet::from_iter(columns(&old, ["host", "interface"]));
+
+    let mut hosts = BTreeSet::new();
+    for [host, interface, mac] in columns(&new, ["host", "interface", "mac"]) {
+        if mac.is_empty() && !known.contains(&[host, interface]) {
+            hosts.insert(host.to_owned());
+        }
+    }
+    hosts
 }
 
 impl Rollout<'_> {
     pub(super) fn prerequisites(&self) -> Task {
-        let Prerequisites { objects, storage } = &self.comparison.prerequisites;
+        let Prerequisites { objects, storage, unnamed_ports } = &self.comparison.prerequisites;
         let mut task = Task::new("Prerequisites", &[]);
+        task.ask_for(
+            "fill in the new rows of hosts/nics.csv, build again, and plan the rollout again. They \
+            name ports of:",
+            self.staying.iter().filter_map(|host| unnamed_ports.get(&host.name).cloned()),
+        );
         if !storage.is_empty() {
             task.actions
                 .push(Action::Do("provide these for the new storage:".into(), storage.clone()));

@@ -4,10 +4,13 @@ use std::collections::BTreeSet;
 
 use super::super::plan::Host;
 use super::super::{Change, ChangeKind, Impact};
+use super::stages::Stage;
 use super::{Action, Rollout, Task, select, subject};
 
+const POOLS: &str = "kubernetes/rails/ippools.yaml";
+
 fn changes_pool(change: &Change, impact: Impact) -> bool {
-    change.file == "kubernetes/rails/ippools.yaml"
+    change.file == POOLS
         && matches!(change.what, ChangeKind::Fields { .. })
         && change.impact == impact
 }
@@ -15,7 +18,15 @@ fn changes_pool(change: &Change, impact: Impact) -> bool {
 impl<'a> Rollout<'a> {
     /// The hosts whose pods get new addresses, including the hosts that have just joined.
     fn renumbered_hosts(&self, changes: &[&Change]) -> Vec<&'a Host> {
-        let pools = select(changes.to_vec(), |change| changes_pool(change, Impact::JobRestart));
+        let mut pools = select(changes.to_vec(), |change| changes_pool(change, Impact::JobRestart));
+
+        // A new pool or plugin on the same network knows nothing of the addresses in use.
+        for old in self.changes(&[Stage::Removal]) {
+            if old.file == POOLS && changes.iter().any(|new| new.declaration == old.declaration) {
+                pools.push(old);
+            }
+        }
+
         let names = BTreeSet::from_iter(self.touched(pools).into_iter().map(|host| &host.pool));
         select(&self.after.hosts, |host| !host.maintenance && names.contains(&host.pool))
     }
@@ -43,5 +54,17 @@ impl<'a> Rollout<'a> {
             in the `exclusions` of:",
             narrowed.into_iter().map(subject),
         );
+
+        let networks = select(changes.to_vec(), |change| {
+            change.file.starts_with("kubernetes/network/")
+                && change.file.ends_with("-networks.yaml")
+                && change.impact == Impact::RollingRestart
+        });
+        if hosts.is_empty() {
+            task.ask_for(
+                "restart the pods that are attached to:",
+                networks.into_iter().map(subject),
+            );
+        }
     }
 }

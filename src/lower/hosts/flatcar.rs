@@ -128,7 +128,8 @@ fn networkd(network: &Network) -> BTreeMap<String, String> {
 fn infiniband_rule((name, link): (&String, &Link)) -> Option<String> {
     let guid = port_guid(&link.r#match.as_ref()?.macaddress)?;
     Some(format!(
-        "ACTION==\"add\", SUBSYSTEM==\"net\", ATTR{{type}}==\"32\", ATTR{{address}}==\"?*:{guid}\", \
+        "ACTION==\"add\", SUBSYSTEM==\"net\", ATTR{{type}}==\"32\", \
+        ATTR{{address}}==\"?*:{guid}\", \
         TEST!=\"device/physfn\", PROGRAM==\"/usr/bin/test $attr{{ifindex}} = $attr{{iflink}}\", \
         NAME=\"{name}\"\n"
     ))

@@ -2,13 +2,29 @@
 
 use super::HostFile;
 use crate::Compilation;
-use crate::design::Pool;
+use crate::base::escape::shell_word;
+use crate::design::{Pool, group_hosts};
 
 /// Returns the script if pods use GPUs and RDMA ports directly and the design disables ACS.
 pub(super) fn script(c: &Compilation, pool: &Pool) -> Option<HostFile> {
-    let firmware = &c.design.hosts[pool.hosts[0]].firmware;
-    let uses_both = pool.gpu.is_some() && pool.rdma.is_some() && !pool.passes_gpus();
-    (uses_both && !firmware.acs).then(|| HostFile::boot("peers.sh", TEXT))
+    if pool.gpu.is_none() || pool.rdma.is_none() || pool.passes_gpus() {
+        return None;
+    }
+    let groups = group_hosts(&pool.hosts, |host| c.design.hosts[host].firmware.acs);
+    groups.iter().find(|group| !group.facts)?;
+
+    let mut text = TEXT.to_owned();
+    if let Some(keeping) = groups.iter().find(|group| group.facts) {
+        let names =
+            Vec::from_iter(keeping.hosts.iter().map(|id| shell_word(&c.design.hosts[*id].name)));
+        let exception = format!(
+            "set -eu\n\n# These hosts keep ACS.\nhost=$(uname -n)\ncase $host in\n  {}) \
+            exit 0 ;;\nesac\n",
+            names.join(" | ")
+        );
+        text = text.replacen("set -eu\n", &exception, 1);
+    }
+    Some(HostFile::boot("peers.sh", text))
 }
 
 /// Firmware without an ACS option re-enables ACS at every boot. Source: docs.nvidia.com, NCCL,

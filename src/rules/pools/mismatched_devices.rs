@@ -87,7 +87,7 @@ fn check_device_names(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
     );
     Some(
         RULE.diagnostic_since("0.2.0", pool.at.field("hosts"), message)
-            .why("NCCL is configured with the device names of the first host")
+            .why("no single value of NCCL_IB_HCA selects the rails, so the bundle sets none")
             .help("use the same PCI slots in every host, or create one pool per NIC layout"),
     )
 }

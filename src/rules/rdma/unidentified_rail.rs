@@ -1,4 +1,3 @@
-use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::devices::Ports;
 use crate::design::devices::identity::Naming;
@@ -62,32 +61,33 @@ fn unknown_name(cluster: &Cluster, ports: Ports) -> Option<Diagnostic> {
     Some(
         RULE.diagnostic(message)
             .at(ports.pool.at.field("rdma"), "selects ports by name")
-            .why("a node whose ports have other names advertises no rail, so RDMA pods stay Pending")
+            .why(
+                "a node whose ports have other names advertises no rail, so RDMA pods stay \
+                Pending",
+            )
             .help(format!(
-                "set `{field}` on `nic {nic}` of system `{}`{entries}; `{command}` prints the values",
+                "set `{field}` on `nic {nic}` of system `{}`{entries}; `{command}` prints \
+                the values",
                 system.name
             )),
     )
 }
 
-/// All pods of a pool request the same rails, and name the same secondary networks.
+/// All pods of a pool name the same secondary networks. AIC0715 reports other numbers of rails.
 fn unlike_rails(cx: &Context, original: Ports, other: Ports) -> Option<Diagnostic> {
     let layouts = [original.layout, other.layout];
-    if layouts.iter().any(|layout| layout.rails.is_empty()) {
+    if !other.layout.has_rails_of(original.layout) {
         return None;
     }
 
-    let [first, second] = if other.layout.has_rails_of(original.layout) {
-        let mut pairs = original.layout.rails.iter().zip(&other.layout.rails);
-        let (a, b) = pairs.find(|(a, b)| {
-            a.needs_common_name(other.mode)
-                && a.identity.naming != Naming::Unknown
-                && a.identity.interface != b.identity.interface
-        })?;
-        [a, b].map(|rail| format!("`{}` on rail {}", rail.identity.interface, rail.index))
-    } else {
-        layouts.map(|layout| count_of(layout.rails.len(), "rail port"))
-    };
+    let mut pairs = original.layout.rails.iter().zip(&other.layout.rails);
+    let (a, b) = pairs.find(|(a, b)| {
+        a.needs_common_name(other.mode)
+            && a.identity.naming != Naming::Unknown
+            && a.identity.interface != b.identity.interface
+    })?;
+    let [first, second] =
+        [a, b].map(|rail| format!("`{}` on rail {}", rail.identity.interface, rail.index));
 
     let [a, b] = layouts.map(|layout| &cx.host(layout.hosts[0]).name);
     let message = format!(

@@ -1,8 +1,8 @@
 //! Divides a subnet into one block of pod addresses per node, as nv-ipam does.
 //!
 //! The blocks start at the first usable address. nv-ipam hands them out in order, and skips only a
-//! block that is excluded as a whole. If the size changes, it reassigns all blocks without regard to
-//! running pods. Source: nvidia-k8s-ipam, pkg/ipam-controller/allocator/allocator.go.
+//! block that is excluded as a whole. If the size changes, it reassigns all blocks without regard
+//! to running pods. Source: nvidia-k8s-ipam, pkg/ipam-controller/allocator/allocator.go.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -158,8 +158,9 @@ impl<'a> Space<'a> {
     fn best_size(&self, Demand { hosts, advertised, needed, .. }: Demand) -> Option<u128> {
         let nodes = |size: u128| self.division(size, needed).nodes;
 
-        // Spare addresses serve pods that are still terminating, but growth comes first.
-        let mut generous = [4 * advertised, 2 * advertised].into_iter();
+        // Spare addresses serve pods that are still terminating and later pools, but growth comes
+        // first.
+        let mut generous = [(4 * advertised).max(8), 2 * advertised].into_iter();
         if let Some(size) = generous.find(|size| nodes(*size) >= 4 * hosts) {
             return Some(size);
         }

@@ -10,20 +10,20 @@ impl Dice {
         Self(TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4)))
     }
 
-    fn below(&mut self, limit: usize) -> usize {
+    pub fn below(&mut self, limit: usize) -> usize {
         self.0.next_u32() as usize % limit
     }
 
-    fn chance(&mut self, percent: usize) -> bool {
+    pub fn chance(&mut self, percent: usize) -> bool {
         self.below(100) < percent
     }
 
-    fn pick<'a>(&mut self, choices: &[&'a str]) -> &'a str {
+    pub fn pick<'a>(&mut self, choices: &[&'a str]) -> &'a str {
         choices[self.below(choices.len())]
     }
 
     /// Each of `fields` with a chance of 30%, as the rest of a block.
-    fn some(&mut self, fields: &[&str]) -> String {
+    pub fn some(&mut self, fields: &[&str]) -> String {
         fields.iter().filter(|_| self.chance(30)).flat_map(|field| [", ", field]).collect()
     }
 

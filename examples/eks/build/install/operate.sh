@@ -8,9 +8,11 @@
 #   checkpoints SECONDS HOST...  Wait until each job on the hosts has written its next checkpoint.
 #                                NAMESPACE/PREFIX in place of the hosts selects pods by name.
 #   drain HOST...                Cordon and drain the nodes, also if they are down.
+#   detach HOST...               Cordon the nodes, and delete their pods that have a secondary network.
+#   blocks                       Wait until nv-ipam has given each node a block of the current size.
 #   fence HOST                   If the node is down and you confirm that it is off, release its pods and volumes.
 #   rebooted HOST...             Wait until the drained nodes have rebooted and are Ready.
-#   uncordon HOST...             Wait until the nodes are Ready, and undo `drain` and `fence`. Other cordons stay.
+#   uncordon HOST...             Wait until the nodes are Ready, and undo `drain`, `detach` and `fence`. Other cordons stay.
 #   driver [HOST...]             Drain the nodes, restart the NVIDIA driver and check its version. Without
 #                                hosts, do this for one node after another.
 #   old-driver HOST              Run `driver` only if the node has a driver pod with an old version.
@@ -458,6 +460,62 @@ do_drain() {
     kube drain "$host" "$@"
   done
 }
+
+# Prints NAMESPACE/NAME for each pod of a host that can hold an address on a secondary network.
+attached_pods() {
+  all=$(rows '{"pod "}{.metadata.namespace}/{.metadata.name} {.metadata.annotations.k8s\.v1\.cni\.cncf\.io/networks}' \
+    pods --all-namespaces --field-selector "spec.nodeName=$1,status.phase!=Succeeded,status.phase!=Failed")
+  echo "$all" | awk '$1 == "pod" && NF > 2 { print $2 }'
+}
+
+is_detached() {
+  pods=$(attached_pods "$1")
+  [ -z "$pods" ] || not_yet "$1 still has these attached pods (remove their DaemonSet, if they have one): $pods"
+}
+
+# All attached pods must be down at once, which an eviction under a PodDisruptionBudget would never allow.
+do_detach() {
+  for host; do
+    mark_drained "$host"
+  done
+  k cordon "$@"
+
+  for host; do
+    pods=$(attached_pods "$host")
+    for pod in $pods; do
+      k -n "${pod%/*}" delete pod "${pod#*/}" --ignore-not-found --wait=false
+    done
+  done
+  for host; do
+    await is_detached "$host"
+  done
+}
+
+# Prints the last 16 bits of an address.
+low_bits() {
+  case $1 in
+    *:*) echo $((0x0${1##*:})) ;;
+    *) echo "$1" | awk -F. '{ print $3 * 256 + $4 }' ;;
+  esac
+}
+
+has_current_blocks() {
+  pools=$(rows '{.metadata.name} {.spec.perNodeBlockSize} {.status.allocations[*].startIP} / {.status.allocations[*].endIP}' \
+    ippools.nv-ipam.nvidia.com -n nvidia-network-operator)
+
+  # nv-ipam writes all blocks of a pool at once, so the first block is enough. A pool without nodes has none.
+  pools=$(echo "$pools" | awk 'NF > 3 { print $1, $2, $3, $((NF + 5) / 2) }')
+  while read -r pool size start end; do
+    [ -n "$pool" ] || continue
+    start=$(low_bits "$start")
+    end=$(low_bits "$end")
+    [ $(((end - start + 1 - size) % 65536)) = 0 ] || not_yet "IPPool $pool still has its old blocks"
+  done <<END
+$pools
+END
+}
+
+do_blocks() { await has_current_blocks; }
 
 # A node that still writes to a volume would damage it.
 do_fence() {

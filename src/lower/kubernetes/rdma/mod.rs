@@ -327,7 +327,7 @@ impl<'a> Rail<'a> {
     }
 }
 
-/// The rails that the pods of a pool request. AIC0907 reports hosts that have other rails.
+/// The rails that the pods of a pool request. AIC0715 reports hosts that have other rails.
 pub fn ports_of(design: &Design, pool: &Pool) -> Vec<RailPort> {
     let rails = Ports::of(design, pool).into_iter().flat_map(|ports| &ports.layout.rails);
     rails.map(RailPort::of).collect()

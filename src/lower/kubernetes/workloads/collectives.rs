@@ -66,7 +66,7 @@ fn omits_reasons(template: &Template) -> bool {
 
 fn names_devices(template: &Template) -> bool {
     let design = template.input.design();
-    !collectives::devices(design, template.pool, &template.ports()).is_empty()
+    !collectives::common_devices(design, template.pool, &template.ports()).is_empty()
 }
 
 fn cross_nic_reason(design: &Design, pool: &Pool) -> &'static str {

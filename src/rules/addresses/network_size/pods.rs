@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::RULE;
 use crate::base::names::{count_of, grouped};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Edit, Existing, Ipam, Network, Pool, Rdma, replan};
+use crate::base::{Diagnostic, Report};
+use crate::design::{Existing, Ipam, Network, Pool, Rdma, replan};
 use crate::lock::declared;
 use crate::rules::Context;
 use crate::topology::addresses::capacity;
@@ -13,7 +13,7 @@ use crate::topology::rails::blocks::Blocks;
 use crate::topology::rails::{PodNetwork, User};
 
 pub(super) fn check(cx: &Context, report: &mut Report) {
-    // The elements of an array usually have the same fault.
+    // The rails of a fabric usually have the same fault.
     let mut reported = BTreeSet::new();
     for (id, network) in cx.networks() {
         let Some(pods) = cx.topology.rails.networks.get(&id) else { continue };
@@ -23,7 +23,7 @@ pub(super) fn check(cx: &Context, report: &mut Report) {
 
         let rail = Rail { network, pods, user, pool: &cx.design.pools[user.pool] };
         let Some(found) = rail.check() else { continue };
-        if !reported.insert((declared(network.written_name()), found.severity)) {
+        if !reported.insert((network.fabric, rail.was_always_an_error())) {
             continue;
         }
 
@@ -57,8 +57,7 @@ impl Rail<'_> {
         };
 
         if blocks.fit(demand) {
-            let is_capped = u128::from(blocks.size) < self.user.advertised();
-            return is_capped.then(|| self.fewer_than_advertised(blocks));
+            return None;
         }
         Some(match blocks.best_size {
             Some(_) => self.outgrown(blocks),
@@ -82,10 +81,6 @@ impl Rail<'_> {
         }
     }
 
-    fn limit_to(&self, pods: u32) -> Edit {
-        self.pool.at.edit(self.field(), pods)
-    }
-
     fn one_address_per_port(&self) -> Diagnostic {
         let pods = self.user.advertised();
         let noun = if self.user.mode.functions().is_some() { "virtual functions" } else { "pods" };
@@ -98,7 +93,7 @@ impl Rail<'_> {
             self.network.at.field("host_prefix"),
             "two addresses: one for the leaf and one for a pod",
         )
-        .suggest(self.limit_to(1).noting("one pod per node on each rail"))
+        .suggest(self.pool.at.edit(self.field(), 1).noting("one pod per node on each rail"))
     }
 
     fn too_small(&self, needed: u128) -> Diagnostic {
@@ -132,19 +127,5 @@ impl Rail<'_> {
             "run `{}`, then follow `aic rollout`, which first stops the attached pods",
             replan(&declared(self.network.written_name()))
         ))
-    }
-
-    fn fewer_than_advertised(&self, blocks: &Blocks) -> Diagnostic {
-        RULE.diagnostic(format!(
-            "pool `{}` admits {} pods per port, but network `{}` has {} addresses per host",
-            self.pool.name,
-            self.user.advertised(),
-            self.network.name,
-            blocks.size
-        ))
-        .with_severity(Severity::Advice)
-        .at(self.pool.at.field("rdma"), "uses the default of `per_host`")
-        .why("each GPU has an address, but further pods would be scheduled and then fail to start")
-        .suggest(self.limit_to(blocks.size))
     }
 }

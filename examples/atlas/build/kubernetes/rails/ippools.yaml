@@ -9,8 +9,8 @@ metadata:
     app.kubernetes.io/managed-by: aic
 spec:
   subnet: 172.16.0.0/24
-  # 32 hosts use 128 of the 254 usable addresses.
-  perNodeBlockSize: 4
+  # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
+  perNodeBlockSize: 1
   nodeSelector:
     nodeSelectorTerms:
     - matchExpressions:
@@ -30,8 +30,8 @@ metadata:
     app.kubernetes.io/managed-by: aic
 spec:
   subnet: 172.16.1.0/24
-  # 32 hosts use 128 of the 254 usable addresses.
-  perNodeBlockSize: 4
+  # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
+  perNodeBlockSize: 1
   nodeSelector:
     nodeSelectorTerms:
     - matchExpressions:
@@ -51,8 +51,8 @@ metadata:
     app.kubernetes.io/managed-by: aic
 spec:
   subnet: 172.16.2.0/24
-  # 32 hosts use 128 of the 254 usable addresses.
-  perNodeBlockSize: 4
+  # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
+  perNodeBlockSize: 1
   nodeSelector:
     nodeSelectorTerms:
     - matchExpressions:
@@ -72,8 +72,8 @@ metadata:
     app.kubernetes.io/managed-by: aic
 spec:
   subnet: 172.16.3.0/24
-  # 32 hosts use 128 of the 254 usable addresses.
-  perNodeBlockSize: 4
+  # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
+  perNodeBlockSize: 1
   nodeSelector:
     nodeSelectorTerms:
     - matchExpressions:
@@ -93,8 +93,8 @@ metadata:
     app.kubernetes.io/managed-by: aic
 spec:
   subnet: 172.16.4.0/24
-  # 32 hosts use 128 of the 254 usable addresses.
-  perNodeBlockSize: 4
+  # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
+  perNodeBlockSize: 1
   nodeSelector:
     nodeSelectorTerms:
     - matchExpressions:
@@ -114,8 +114,8 @@ metadata:
     app.kubernetes.io/managed-by: aic
 spec:
   subnet: 172.16.5.0/24
-  # 32 hosts use 128 of the 254 usable addresses.
-  perNodeBlockSize: 4
+  # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
+  perNodeBlockSize: 1
   nodeSelector:
     nodeSelectorTerms:
     - matchExpressions:
@@ -135,8 +135,8 @@ metadata:
     app.kubernetes.io/managed-by: aic
 spec:
   subnet: 172.16.6.0/24
-  # 32 hosts use 128 of the 254 usable addresses.
-  perNodeBlockSize: 4
+  # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
+  perNodeBlockSize: 1
   nodeSelector:
     nodeSelectorTerms:
     - matchExpressions:
@@ -156,8 +156,8 @@ metadata:
     app.kubernetes.io/managed-by: aic
 spec:
   subnet: 172.16.7.0/24
-  # 32 hosts use 128 of the 254 usable addresses.
-  perNodeBlockSize: 4
+  # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
+  perNodeBlockSize: 1
   nodeSelector:
     nodeSelectorTerms:
     - matchExpressions:
