@@ -181,6 +181,8 @@ impl Pods {
 pub struct Storage {
     pub name: String,
     pub usable_bytes: Option<f64>,
+    #[serde(default)]
+    pub(super) kind: String,
 }
 
 #[derive(Debug, Deserialize)]
@@ -257,6 +259,10 @@ struct RailNetwork {
 }
 
 impl Plan {
+    pub(super) fn ceph(&self) -> Option<&Storage> {
+        self.storage.iter().find(|storage| storage.kind == "ceph")
+    }
+
     /// The pools whose pods attach to a network. For an older plan, these are all pools with rails.
     pub(super) fn pools_on_rail(&self, path: &str) -> std::collections::BTreeSet<&str> {
         if let Some(network) = self.rail_networks.iter().find(|network| network.path == path) {

@@ -52,6 +52,10 @@ impl Defaults {
     /// The generation whose blocks of pod addresses leave room for more hosts.
     pub(crate) const GROWING_RAILS: Self = Self::Fifth;
 
+    /// The generation that lists the disks of each Ceph host, and spreads new pools over all of
+    /// them.
+    pub(crate) const PLANNED_CEPH: Self = Self::Fifth;
+
     /// The generation used for a design without a lock file.
     pub const NEWEST: Self = Self::Fifth;
 

@@ -132,6 +132,10 @@ impl Design {
         (!is_own).then_some(&server.server)
     }
 
+    pub(crate) fn has_ceph(&self) -> bool {
+        self.storages.iter().any(|storage| storage.ceph().is_some())
+    }
+
     /// The kernel modules that the hosts need for NVMe over Fabrics.
     pub(crate) fn storage_modules(&self) -> Vec<&'static str> {
         let uses = |wanted: NvmeTransport| {
@@ -184,7 +188,14 @@ impl Storage {
         let (StorageKind::LocalPath(folder) | StorageKind::Openebs(folder)) = &self.kind else {
             return self.longhorn().map(|longhorn| longhorn.path.clone());
         };
-        Some(folder.path.clone().unwrap_or_else(|| format!("/var/lib/{}", self.name)))
+        let path = folder.path.clone().unwrap_or_else(|| format!("/var/lib/{}", self.name));
+        if self.word() != StorageWord::LocalPath || !path.starts_with('/') {
+            return Some(path);
+        }
+
+        // local-path compares its `nodePath` with the cleaned paths of its configuration.
+        let names = path.split('/').filter(|name| !["", "."].contains(name));
+        Some(format!("/{}", Vec::from_iter(names).join("/")))
     }
 
     /// Whether each volume is stored on one host and is lost if that host fails.

@@ -33,6 +33,12 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
             "\nIf the hosts and operators are already installed, run `kubectl apply --server-side \
             -k kubernetes` to apply everything in `kubernetes/` except `nodes/`.\n",
         );
+        if c.design.has_ceph() {
+            out.push_str(
+                "Rook takes over some fields, so first run `kubectl apply --server-side \
+                --force-conflicts -k kubernetes/storage` if Ceph is installed.\n",
+            );
+        }
     }
     out.extend(power(c));
     out.extend(super::existing::page(c));

@@ -193,8 +193,16 @@ pub(crate) fn place(design: &Design, nodes: &super::Nodes, workload: &Workload) 
 
 /// Adds the rack label, plus Rook's rack label on Ceph hosts.
 fn add_rack(labels: &mut BTreeMap<String, String>, design: &Design, host: HostId, rack: &str) {
-    if design.storages.iter().any(|s| s.ceph().is_some() && s.hosts().contains(&host)) {
-        labels.insert("topology.rook.io/rack".into(), rack.to_owned());
+    let mut clusters = design.storages.iter().filter_map(|storage| storage.ceph());
+    if let Some(ceph) = clusters.find(|ceph| ceph.hosts.contains(&host)) {
+        // In the CRUSH tree, a rack has only one zone above it.
+        let zone = crate::topology::racks::zone_of(design, &design.hosts[host]);
+        let name =
+            match zone.filter(|_| crate::topology::storage::rack_spans_zones(design, ceph, host)) {
+                Some(zone) => crate::base::names::shortened(&format!("{rack}-{zone}"), 63),
+                None => rack.to_owned(),
+            };
+        labels.insert("topology.rook.io/rack".into(), name);
     }
     labels.insert(key(design, Level::Rack), rack.to_owned());
 }

@@ -69,11 +69,26 @@ pub(crate) fn domain_of(design: &Design, host: &Host, domain: FailureDomain) -> 
     name.unwrap_or(&host.name).clone()
 }
 
+/// Whether another Ceph host is in the same rack as `host`, but in another zone.
+pub(crate) fn rack_spans_zones(design: &Design, ceph: &Ceph, host: HostId) -> bool {
+    let own = &design.hosts[host];
+    let mut others = ceph.hosts.iter().map(|other| &design.hosts[*other]);
+    own.rack.is_some()
+        && own.zone.is_some()
+        && others
+            .any(|other| other.rack == own.rack && zone_of(design, other) != zone_of(design, own))
+}
+
 /// The domain that has at most one monitor: the rack if there are enough racks.
 pub(crate) fn monitor_domain(design: &Design, ceph: &Ceph) -> FailureDomain {
     let racks = ceph.hosts.iter().filter_map(|host| design.hosts[*host].rack);
     let racks = std::collections::BTreeSet::from_iter(racks).len();
-    if racks as i64 >= ceph.monitors { FailureDomain::Rack } else { FailureDomain::Host }
+    let is_split = ceph.hosts.iter().any(|host| rack_spans_zones(design, ceph, *host));
+    if racks as i64 >= ceph.monitors && !is_split {
+        FailureDomain::Rack
+    } else {
+        FailureDomain::Host
+    }
 }
 
 fn host_bytes(design: &Design, storage: &Storage, host: HostId) -> Rational {

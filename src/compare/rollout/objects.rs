@@ -232,7 +232,10 @@ impl<'a> Rollout<'a> {
             }
             match folder {
                 Folder::Nodes => task.run(LABEL),
-                _ => task.actions.push(self.apply(&format!("kubernetes/{folder}"))),
+                _ => {
+                    let options = folder.apply_options(self.after.ceph().is_some());
+                    task.run(format!("kubectl apply {options} -k kubernetes/{folder}"));
+                }
             }
         }
     }

@@ -132,7 +132,12 @@ fn hooks(order: &Order, folder: Folder) -> Vec<Value> {
         .iter()
         .map(|command| hook("postsync", "kubectl", command.split(' ')))
         .collect();
-    out.push(apply("postsync", &format!("../kubernetes/{folder}")));
+    let options = waits.apply_options;
+    out.push(hook(
+        "postsync",
+        "kubectl",
+        format!("apply {options} -k ../kubernetes/{folder}").split(' '),
+    ));
     out.extend(waits.after.map(|script| hook("postsync", "sh", ["-c", script])));
     out
 }

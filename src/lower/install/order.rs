@@ -30,6 +30,7 @@ pub(super) struct Waits {
     pub before: Vec<String>,
     /// A shell command that waits until the directory has restarted k3s or RKE2.
     pub after: Option<&'static str>,
+    pub apply_options: &'static str,
 }
 
 /// A directory that a GitOps controller applies.
@@ -175,7 +176,8 @@ fn waits(c: &Compilation, artifacts: &Artifacts, folder: Folder) -> Waits {
     }
     let restarts =
         cluster.distribution.containerd_socket().is_some() && kinds.contains("ClusterPolicy");
-    Waits { before, after: restarts.then_some(RESTART) }
+    let apply_options = folder.apply_options(kinds.contains("CephCluster"));
+    Waits { before, after: restarts.then_some(RESTART), apply_options }
 }
 
 /// The KAI operator deploys the controller that admits queues only after Helm has finished.

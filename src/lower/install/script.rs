@@ -164,7 +164,8 @@ fn apply(c: &Compilation, order: &Order, folder: Folder) -> Step {
     };
     let own = &order.folders[&folder];
     let waits = own.before.iter().map(|wait| format!("kubectl {wait}"));
-    let command = format!("kubectl apply --server-side -k ../kubernetes/{folder}{note}");
+    let options = own.apply_options;
+    let command = format!("kubectl apply {options} -k ../kubernetes/{folder}{note}");
     let restart = own.after.map(|wait| {
         format!(
             "{wait}   # the GPU Operator restarts {} on GPU nodes",

@@ -26,6 +26,9 @@ parts! {
         mon: Daemons,
         mgr: Daemons,
         network: Network,
+        security: serde_json::Value,
+        health_check: serde_json::Value,
+        csi: serde_json::Value,
         ceph_config: BTreeMap<&'static str, StringMap>,
         dashboard: Dashboard,
         monitoring: Monitoring,
@@ -68,7 +71,8 @@ parts! {
     /// list of a file system.
     Pool {
         name: Option<&'static str>, failure_domain: &'static str, replicated: Option<Replicated>,
-        erasure_coded: Option<ErasureCoded>, parameters: StringMap
+        erasure_coded: Option<ErasureCoded>, parameters: StringMap,
+        enable_crush_updates: Option<bool>
     }
     Replicated { size: i64, require_safe_replica_size: bool }
     ErasureCoded { data_chunks: i64, coding_chunks: i64 }

@@ -24,7 +24,41 @@ fn check(cx: &Context, report: &mut Report) {
 
 fn check_volume(cx: &Context, volume: &Volume) -> Option<Diagnostic> {
     let storage = &cx.design.storages[volume.storage];
-    (!supports(storage, volume.part, volume.access)).then(|| unsupported(volume, storage))
+    if !supports(storage, volume.part, volume.access) {
+        return Some(unsupported(volume, storage));
+    }
+    check_ceph(volume, storage)
+}
+
+/// The claims for which no Ceph driver creates a volume.
+fn check_ceph(volume: &Volume, storage: &Storage) -> Option<Diagnostic> {
+    let name = &volume.name;
+    let problem = match storage.ceph().map(|_| storage.part(volume.part))? {
+        None => format!("storage `{}` has no file system or block pool", storage.name),
+        Some(part) if part.kind == PartKind::Object => {
+            format!("the object store `{}` cannot provide a volume", part.name)
+        }
+        Some(part) => return empty_read_only(volume, part.kind),
+    };
+
+    let message = format!("volume `{name}` never binds, because {problem}");
+    let found = RULE.diagnostic_since("0.6.0", volume.at.field("storage"), message);
+    Some(found.help("use a `filesystem` or `block` of the storage"))
+}
+
+/// A PVC in a manifest can have a data source, which makes this mode valid.
+fn empty_read_only(volume: &Volume, kind: PartKind) -> Option<Diagnostic> {
+    if volume.access != Access::ReadOnlyMany || volume.at.manifest_kind.is_some() {
+        return None;
+    }
+
+    let message = format!(
+        "volume `{}` is `read_only_many`, but Ceph cannot create an empty read-only volume",
+        volume.name
+    );
+    let mode = if kind == PartKind::Block { "read_write_once" } else { "read_write_many" };
+    let edit = volume.at.edit("access", mode).noting("a mount can still set `read_only`");
+    Some(RULE.diagnostic_since("0.6.0", volume.at.field("access"), message).suggest(edit))
 }
 
 fn check_mounts(cx: &Context, workload: &Workload) -> impl Iterator<Item = Diagnostic> {

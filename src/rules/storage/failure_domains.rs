@@ -8,7 +8,7 @@ use crate::manifests::kinds;
 use crate::manifests::{Object, yaml::Node};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, control_plane};
 use crate::schema::enums::Word as _;
-use crate::topology::storage::domains;
+use crate::topology::storage::{domains, rack_spans_zones};
 
 pub static RULE: Rule = Rule {
     code: "AIC1202",
@@ -33,10 +33,30 @@ fn check(cx: &Context, report: &mut Report) {
         cx.of_kind(&[kinds::CEPH_CLUSTER]).filter_map(|cluster| check_rook_monitors(cx, cluster)),
     );
     for (_, storage) in cx.storages() {
+        report.extend(split_rack(cx, storage));
         let parts = storage.parts().iter().flat_map(|part| check_part(cx, storage, part));
         let monitors = storage.ceph().and_then(|ceph| check_monitors(storage, ceph));
         parts.flatten().chain(monitors).for_each(|diagnostic| report.push(diagnostic));
     }
+}
+
+/// Ceph sees one rack per zone, so it could put two replicas into the same real rack.
+fn split_rack(cx: &Context, storage: &Storage) -> Option<Diagnostic> {
+    let ceph = storage.ceph()?;
+    let part = ceph.parts.iter().find(|part| part.failure_domain == FailureDomain::Rack)?;
+    let host = ceph.hosts.iter().find(|host| rack_spans_zones(cx.design, ceph, **host))?;
+
+    let message = format!(
+        "{} `{}` is spread over racks, but rack `{}` has hosts in several zones",
+        part.kind,
+        part.name,
+        cx.design.racks[cx.host(*host).rack?].name
+    );
+    let at = storage.at.field(&format!("{}.failure_domain", part.key));
+    Some(
+        RULE.diagnostic_since("0.6.0", at, message)
+            .help("set `zone` per rack, or use `failure_domain = zone`"),
+    )
 }
 
 fn check_part(cx: &Context, storage: &Storage, part: &StoragePart) -> [Option<Diagnostic>; 2] {

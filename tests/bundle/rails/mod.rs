@@ -55,7 +55,8 @@ fn mixed_design(seed: u64) -> String {
     format!(
         "use std
 cluster lab {{ kubernetes = \"1.36\", {platform} }}
-system slotted : hgx_h100_8u {{ nic rail[8] : connectx_7 {{ address = [\"{{index + 1}}A:00.0\"] }} }}
+system slotted : hgx_h100_8u {{ \
+ nic rail[8] : connectx_7 {{ address = [\"{{index + 1}}A:00.0\"] }} }}
 system named : hgx_h100_8u {{ nic rail[8] : connectx_7 {{ interfaces = [\"fast{{index}}\"] }} }}
 system filer : cpu_1u {{ nic rail[1] : connectx_7, link cpu[0] -- rail : pcie }}
 host a[{count}] : {first}

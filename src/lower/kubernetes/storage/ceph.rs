@@ -1,9 +1,11 @@
 //! Generates the Rook Ceph cluster, file systems, block pools, object stores and StorageClasses.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::core::v1::{PodAffinityTerm, PodAntiAffinity, ResourceRequirements};
 use k8s_openapi::api::storage::v1::StorageClass;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use serde_json::{Value, json};
 
 use super::super::super::kinds::ceph::{
     AddressRanges, CephBlockPool, CephCluster, CephClusterSpec, CephFilesystem, CephFilesystemSpec,
@@ -18,7 +20,9 @@ use super::super::{Input, Namespaced};
 use crate::base::compact::{IntoMap as _, map_of};
 use crate::base::quantity::to_f64;
 use crate::design::ceph_daemons::{Daemon, MANAGER, METADATA_SERVER, MONITOR, OBJECT_GATEWAY, OSD};
-use crate::design::{Ceph, FailureDomain, HostId, NetworkId, PartKind, Storage, StoragePart};
+use crate::design::{
+    Ceph, Defaults, FailureDomain, HostId, NetworkId, PartKind, Storage, StoragePart,
+};
 use crate::topology::storage::monitor_domain;
 
 /// The namespace of the Rook operator and the Ceph cluster.
@@ -30,6 +34,8 @@ fn pool_with_replicas(part: &StoragePart, replicas: i64) -> Pool {
         failure_domain: part.failure_domain.as_str(),
         replicated: Some(Replicated { size: replicas, require_safe_replica_size: true }),
         parameters: string_map([("min_size", (replicas - 1).max(1).to_string())]),
+        // Otherwise, Rook applies the failure domain only to a new pool.
+        enable_crush_updates: Some(true),
         ..Default::default()
     }
 }
@@ -68,33 +74,38 @@ const HOST: &str = "kubernetes.io/hostname";
 
 /// The placement constraints for Ceph daemons.
 struct DaemonPlacement {
-    /// The name of the node pool that runs the daemons.
-    pool: String,
     all: Placement,
     /// The topology key used to spread daemons of the same type.
     spread: &'static str,
 }
 
 impl DaemonPlacement {
-    fn of(input: &Input, storage: &Ceph) -> Option<Self> {
+    fn of(input: &Input, storage: &Ceph) -> Self {
         let d = input.design();
-        let id = d.pools.position(|p| storage.hosts.iter().all(|h| p.hosts.contains(h)))?;
-        let pool = &d.pools[id];
-        Some(Self {
-            pool: pool.name.clone(),
+        let pool_of_host = &input.compilation.nodes.pool_of_host;
+        let pools =
+            BTreeSet::from_iter(storage.hosts.iter().filter_map(|host| pool_of_host[*host]));
+
+        let mut tolerations = Vec::new();
+        for toleration in pools.iter().flat_map(|id| input.tolerations(*id)) {
+            if !tolerations.contains(&toleration) {
+                tolerations.push(toleration);
+            }
+        }
+        Self {
             all: Placement {
-                node_affinity: Some(pool_affinity(d, [pool])),
-                tolerations: Some(input.tolerations(id)),
+                node_affinity: Some(pool_affinity(d, pools.iter().map(|id| &d.pools[*id]))),
+                tolerations: Some(tolerations),
                 pod_anti_affinity: None,
             },
             spread: if monitor_domain(d, storage) == FailureDomain::Rack { RACK } else { HOST },
-        })
+        }
     }
 
     /// Keeps daemons of the same type in different failure domains.
-    fn anti_affinity(&self, app: &str) -> PodAntiAffinity {
+    fn anti_affinity(&self, daemons: LabelSelector) -> PodAntiAffinity {
         let term = PodAffinityTerm {
-            label_selector: Some(labelled("app", app)),
+            label_selector: Some(daemons),
             topology_key: self.spread.into(),
             ..Default::default()
         };
@@ -107,7 +118,7 @@ impl DaemonPlacement {
 
 /// Generates the CephCluster and its file systems, block pools and object stores.
 pub(super) fn lower(input: &Input, storage: &Storage, ceph: &Ceph, artifacts: &mut Artifacts) {
-    let Some(placement) = DaemonPlacement::of(input, ceph) else { return };
+    let placement = DaemonPlacement::of(input, ceph);
     let cluster = Cluster { input, storage, ceph, placement };
     artifacts.objects("kubernetes/storage/ceph-cluster.yaml", vec![cluster.object()]);
     for part in &ceph.parts {
@@ -140,6 +151,9 @@ impl Cluster<'_> {
 
     fn explain(&self, cluster: Document) -> Document {
         let cluster = cluster
+            .because("/spec/security", "Linux before 7.0 cannot mount with the default key type.")
+            .because("/spec/healthCheck", "Ceph would always warn about the key type above.")
+            .because("/spec/csi", "The kernel needs this option for the protocol of requireMsgr2.")
             .because(
                 "/spec/network",
                 "Host networking lets the OSDs use the storage fabric directly. The pod network \
@@ -166,15 +180,22 @@ impl Cluster<'_> {
     /// Adds comments about monitor placement and disk selection.
     fn explain_placement(&self, cluster: Document) -> Document {
         let domain = if self.placement.spread == RACK { "rack" } else { "host" };
-        cluster.because("/spec/placement/mon", format!("Runs at most one monitor per \
-            {domain}.")).because(
-            "/spec/storage/devicePathFilter",
-            format!(
-                "Matches the names that hosts/{}/osd-names.sh assigns to the `{}` disks, so Ceph \
+        cluster
+            .because(
+                "/spec/placement/mon",
+                format!(
+                    "Runs at most one monitor per \
+            {domain}."
+                ),
+            )
+            .because(
+                "/spec/storage/devicePathFilter",
+                format!(
+                    "Matches the names that osd-names.sh assigns to the `{}` disks, so Ceph \
                 never uses undeclared disks.",
-                self.placement.pool, self.ceph.disks
-            ),
-        )
+                    self.ceph.disks
+                ),
+            )
     }
 
     fn spec(&self) -> CephClusterSpec {
@@ -183,6 +204,9 @@ impl Cluster<'_> {
             data_dir_host_path: "/var/lib/rook",
             skip_upgrade_checks: false,
             network: self.network(),
+            security: client_keys(),
+            health_check: muted_key_warnings(),
+            csi: json!({ "cephfs": { "kernelMountOptions": "ms_mode=prefer-crc" } }),
             // Source: docs.ceph.com, "mClock Config Reference".
             ceph_config: map_of([("osd", string_map([("osd_mclock_profile", "high_client_ops")]))]),
             dashboard: Dashboard { enabled: true, ssl: true },
@@ -229,7 +253,7 @@ impl Cluster<'_> {
 
     fn placement(&self) -> BTreeMap<&'static str, Placement> {
         let spread = |app| Placement {
-            pod_anti_affinity: Some(self.placement.anti_affinity(app)),
+            pod_anti_affinity: Some(self.placement.anti_affinity(labelled("app", app))),
             ..Default::default()
         };
         map_of([
@@ -259,13 +283,22 @@ impl Cluster<'_> {
     fn part(&self, part: &StoragePart) -> (&'static str, Vec<Document>) {
         match part.kind {
             PartKind::Filesystem => ("filesystem", self.filesystem(part)),
-            PartKind::Block => ("block", vec![self.block_pool(part)]),
+            PartKind::Block => ("block", self.block_pools(part)),
             PartKind::Object => ("objectstore", vec![self.object_store(part)]),
         }
     }
 
-    fn block_pool(&self, part: &StoragePart) -> Document {
-        self.part_document(part, CephBlockPool { spec: pool(part), ..Default::default() })
+    /// RBD cannot keep the headers of its images in an erasure-coded pool.
+    fn block_pools(&self, part: &StoragePart) -> Vec<Document> {
+        let data = CephBlockPool { spec: pool(part), ..Default::default() };
+        let mut pools = vec![self.part_document(part, data)];
+
+        if part.erasure.is_some() {
+            let origin = (&self.storage.at, part.key.as_str());
+            let headers = CephBlockPool { spec: replicated(part), ..Default::default() };
+            pools.push(self.input.maker.namespaced(origin, NAMESPACE, &header_pool(part), headers));
+        }
+        pools
     }
 
     fn object_store(&self, part: &StoragePart) -> Document {
@@ -324,22 +357,57 @@ impl Cluster<'_> {
             metadata_pool: replicated(part),
             data_pools,
             preserve_filesystem_on_delete: true,
-            metadata_server: self.metadata_server(),
+            metadata_server: self.metadata_server(part),
         }
     }
 
-    fn metadata_server(&self) -> MetadataServer {
+    fn metadata_server(&self, part: &StoragePart) -> MetadataServer {
+        // Only the two servers of one file system must be apart.
+        let mut servers = labelled("app", "rook-ceph-mds");
+        let file_systems = self.ceph.parts.iter().filter(|own| own.kind == PartKind::Filesystem);
+        if file_systems.count() > 1 || self.input.design().lock.has(Defaults::PLANNED_CEPH) {
+            servers
+                .match_labels
+                .get_or_insert_default()
+                .insert("rook_file_system".into(), name_of(part));
+        }
+
         MetadataServer {
             active_count: 1,
             active_standby: true,
             placement: Placement {
-                pod_anti_affinity: Some(self.placement.anti_affinity("rook-ceph-mds")),
+                pod_anti_affinity: Some(self.placement.anti_affinity(servers)),
                 ..self.placement.all.clone()
             },
             priority_class_name: "system-cluster-critical",
             resources: daemon_resources(METADATA_SERVER),
         }
     }
+}
+
+/// With this policy, Rook also replaces the keys of an installed cluster, once. Source: rook
+/// v1.20.6, pkg/operator/ceph/config/keyring/cephx.go.
+fn client_keys() -> Value {
+    let keys = json!({
+        "keyType": "aes", "keyRotationPolicy": "KeyGeneration", "keepPriorKeyCountMax": 1
+    });
+    json!({ "cephx": { "csi": keys } })
+}
+
+/// Source: the Rook manual, cephx-key-rotation.md.
+fn muted_key_warnings() -> Value {
+    let names = [
+        "AUTH_INSECURE_CLIENT_KEY_TYPE",
+        "AUTH_INSECURE_KEYS_ALLOWED",
+        "AUTH_INSECURE_KEYS_CREATABLE",
+    ];
+    let muted = Value::from_iter(names.map(|name| (name, json!({ "policy": "mute" }))));
+    json!({ "muteHealthWarning": muted })
+}
+
+/// The replicated pool of a block storage. The dot keeps its name apart from every declared name.
+fn header_pool(part: &StoragePart) -> String {
+    if part.erasure.is_some() { name_of(part) + ".metadata" } else { name_of(part) }
 }
 
 /// The requests and limits for each daemon type.
@@ -414,11 +482,15 @@ fn filesystem_parameters(part: &StoragePart) -> StringMap {
 }
 
 fn block_parameters(part: &StoragePart) -> StringMap {
-    string_map([
-        ("pool", name_of(part).as_str()),
+    let mut parameters = string_map([
+        ("pool", header_pool(part).as_str()),
         ("imageFeatures", "layering"),
         ("csi.storage.k8s.io/fstype", "ext4"),
-    ])
+    ]);
+    if part.erasure.is_some() {
+        parameters.insert("dataPool".into(), name_of(part));
+    }
+    parameters
 }
 
 fn object_store_parameters(part: &StoragePart) -> StringMap {
