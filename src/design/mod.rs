@@ -10,6 +10,7 @@ pub(crate) mod ceph_daemons;
 mod cluster;
 mod controllers;
 pub(crate) mod devices;
+pub(crate) mod disks;
 pub(crate) mod distributions;
 mod driver_images;
 pub(crate) mod drivers;

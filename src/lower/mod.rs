@@ -139,6 +139,10 @@ pub(crate) fn patched(compilation: &Compilation) -> (Artifacts, Vec<crate::base:
         distributions::platform(compilation.design.cluster.distribution)
             .lower(compilation, &mut artifacts);
     }
+    let cluster = &compilation.design.cluster;
+    if cluster.has(crate::design::Existing::Kubernetes) || cluster.distribution.is_cloud() {
+        hosts::disk_scripts(compilation, &mut artifacts);
+    }
     acceptance::lower(compilation, &mut artifacts);
     install::script::lower(compilation, &mut artifacts);
     hosts::nics::lower(compilation, &mut artifacts);

@@ -298,6 +298,30 @@ struct Storage<'a> {
     usable_bytes: Option<u64>,
     read_bytes_per_s: Option<u64>,
     write_bytes_per_s: Option<u64>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    disks: Vec<HostDisks<'a>>,
+}
+
+/// The hosts of a storage that have equal disks.
+#[derive(Serialize)]
+struct HostDisks<'a> {
+    name: &'a str,
+    role: design::disks::DiskRole,
+    #[serde(flatten)]
+    disks: design::disks::Disks,
+    hosts: Vec<&'a str>,
+}
+
+fn host_disks<'a>(design: &'a Design, storage: &'a design::Storage) -> Vec<HostDisks<'a>> {
+    let Some((_, name)) = storage.on_disks() else { return Vec::new() };
+    let role = design::disks::DiskRole::of(storage);
+
+    let mut all = Vec::new();
+    for group in design.disks_of(storage) {
+        let hosts = group.hosts.iter().map(|host| &*design.hosts[*host].name).collect();
+        all.push(HostDisks { name, role, disks: group.facts, hosts });
+    }
+    all
 }
 
 #[derive(Serialize)]
@@ -441,7 +465,7 @@ fn queue<'a>(d: &'a Design, q: &'a design::Queue) -> Queue<'a> {
     }
 }
 
-fn storage<'a>(c: &Compilation, s: &'a design::Storage) -> Storage<'a> {
+fn storage<'a>(c: &'a Compilation, s: &'a design::Storage) -> Storage<'a> {
     let d = &c.design;
     let f = planned_figures(d, &c.topology, s);
     Storage {
@@ -451,6 +475,7 @@ fn storage<'a>(c: &Compilation, s: &'a design::Storage) -> Storage<'a> {
         usable_bytes: floor_u64(f.usable),
         read_bytes_per_s: floor_u64(f.read),
         write_bytes_per_s: floor_u64(f.write),
+        disks: host_disks(d, s),
     }
 }
 

@@ -65,12 +65,11 @@ fn write_amplification(part: &StoragePart) -> Rational {
 fn section(c: &Compilation, storage: &Storage, out: &mut String) {
     let d = &c.design;
     let f = planned_figures(d, &c.topology, storage);
-    let hosts = storage.hosts().len();
-    let disks = if hosts > 0 {
-        format!("{hosts} hosts × {} disks", f.counts.0 / hosts.max(1))
-    } else {
-        "declared".into()
-    };
+    let groups = d.disks_of(storage);
+    let terms = Vec::from_iter(
+        groups.iter().map(|own| format!("{} hosts × {} disks", own.hosts.len(), own.facts.count)),
+    );
+    let disks = if terms.is_empty() { "declared".into() } else { terms.join(" + ") };
     let _ = write!(
         out,
         "\n## {} ({})\n\n| | Calculation | Value |\n|---|---|---|\n| raw | {disks} | {} |\n",

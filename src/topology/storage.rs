@@ -4,10 +4,11 @@ use num_traits::Zero as _;
 
 use super::racks::zone_of;
 use super::{End, Topology};
-use crate::base::Rational;
-use crate::base::quantity::total;
+use crate::base::quantity::{to_f64, total};
+use crate::base::{Quantity, Rational};
+use crate::design::disks::Disks;
 use crate::design::{
-    Ceph, Design, FailureDomain, Host, HostId, LocalNvme, Raid, Storage, StoragePart,
+    Ceph, Design, Disk, FailureDomain, Host, HostId, LocalNvme, Raid, Storage, StoragePart,
 };
 
 /// The default `mon_osd_full_ratio`, at which Ceph blocks writes. Usage must stay below this ratio
@@ -93,7 +94,7 @@ pub(crate) fn monitor_domain(design: &Design, ceph: &Ceph) -> FailureDomain {
 
 fn host_bytes(design: &Design, storage: &Storage, host: HostId) -> Rational {
     let Some((_, disks)) = storage.on_disks() else { return Rational::zero() };
-    total(design.hosts[host].system.disks(disks).map(|d| d.capacity.value))
+    Disks::of(&design.hosts[host].system, disks).map_or_else(Rational::zero, |own| own.total)
 }
 
 /// Returns the capacity of the largest failure domain, and the capacity of the other domains
@@ -216,7 +217,7 @@ fn figures_within(design: &Design, storage: &Storage, leaves: Option<Rational>) 
         Some(([], _)) => unknown_figures(),
         Some((hosts, disks)) if storage.ceph().is_none() => disk_figures(design, hosts, disks),
         Some((hosts, disks)) => {
-            ceph_figures(design, storage, disk_figures(design, hosts, disks), leaves)
+            ceph_figures(design, storage, osd_figures(design, hosts, disks), leaves)
         }
     }
 }
@@ -234,6 +235,23 @@ fn disk_figures(design: &Design, hosts: &[HostId], name: &str) -> Figures {
     let write = rate(disks.iter().map(|disk| disk.write.map(|write| write.value)));
     let counts = (disks.len(), 0);
     Figures { raw, usable: raw, read, write, disk_read: read, counts, ..unknown_figures() }
+}
+
+/// CRUSH gives each disk a share of the I/O by its size, so the disk with the lowest rate per byte
+/// limits all others.
+fn osd_figures(design: &Design, hosts: &[HostId], name: &str) -> Figures {
+    let sums = disk_figures(design, hosts, name);
+    let raw = to_f64(sums.raw.unwrap_or_default());
+
+    let limit = |sum: Option<Rational>, rate_of: fn(&Disk) -> Option<Quantity>| {
+        let mut lowest = to_f64(sum?);
+        for disk in hosts.iter().flat_map(|host| design.hosts[*host].system.disks(name)) {
+            lowest = lowest.min(raw / to_f64(disk.capacity.value) * to_f64(rate_of(disk)?.value));
+        }
+        Some(Rational::from_integer(lowest.round().max(1.0) as i128))
+    };
+    let read = limit(sums.read, |disk| disk.read);
+    Figures { read, disk_read: read, write: limit(sums.write, |disk| disk.write), ..sums }
 }
 
 /// Returns the declared capacity and throughput of external storage.

@@ -48,16 +48,14 @@ fn pools<'a>(c: &'a Context, storage: &Storage) -> impl Iterator<Item = (PoolId,
     c.design.pools.with_ids().filter(move |(_, pool)| has_disks(pool))
 }
 
-fn class(design: &Design, storage: &Storage, default: bool) -> Value {
+fn class(design: &Design, pool: PoolId, storage: &Storage, default: bool) -> Value {
     let mut class = json!({
         "name": storage.name, "volume-group": storage.name, "default": default, "spare-gb": 10
     });
-    if let Some(local) = storage.local().filter(|local| local.raid == Raid::Raid0) {
-        let disks = local
-            .hosts
-            .first()
-            .map_or(1, |host| design.hosts[*host].system.disks(&local.disks).count());
-        class["stripe"] = disks.into();
+    if storage.local().is_some_and(|local| local.raid == Raid::Raid0) {
+        // LVM refuses more stripes than a host has disks.
+        let groups = design.disks_among(storage, &design.pools[pool].hosts);
+        class["stripe"] = groups.iter().map(|group| group.facts.count).min().unwrap_or(1).into();
         class["stripe-size"] = "256k".into();
     }
     class
@@ -100,8 +98,10 @@ fn pool_tolerations(c: &Context, pools: &[PoolId]) -> Vec<Toleration> {
 
 fn daemon(c: &Context, pool: PoolId) -> Value {
     let present = storages(c).filter(|storage| pools(c, storage).any(|(id, _)| id == pool));
-    let classes: Value =
-        present.enumerate().map(|(index, storage)| class(c.design, storage, index == 0)).collect();
+    let classes: Value = present
+        .enumerate()
+        .map(|(index, storage)| class(c.design, pool, storage, index == 0))
+        .collect();
     json!({
         "deviceClasses": classes,
         "nodeSelector": selector(c.design, &c.design.pools[pool]),

@@ -20,7 +20,7 @@ use super::super::{Artifacts, Content};
 use super::{Platform, control_plane_count, node_ranges, pools, set, value_and_effect};
 use crate::Compilation;
 use crate::base::compact::IntoMap as _;
-use crate::base::quantity::to_f64;
+use crate::design::disks::Disks;
 use crate::design::{
     Cluster, DeviceKind, GpuVendor, HostId, Pool, PoolId, PoolRdma, PoolRole, Runtime,
 };
@@ -39,7 +39,10 @@ impl Platform for Talos {
         if let Some(files) = Files::of(c) {
             artifacts.objects("control-plane/patch.yaml", vec![control_plane_patch(&files)]);
             artifacts.objects("control-plane/flowcontrol.yaml", flow_control::objects(&files));
-            artifacts.objects("control-plane/volumes.yaml", Vec::from_iter(etcd_volume(&files)));
+            if let [all] = &c.design.etcd_disks()[..] {
+                let volume = etcd_volume(&files, all.facts);
+                artifacts.objects("control-plane/volumes.yaml", Vec::from_iter(volume));
+            }
         }
         artifacts.text("hosts/README.md", page(c));
     }
@@ -223,13 +226,13 @@ fn virtual_address(interface: &str, endpoint: &str) -> Value {
 }
 
 /// Puts the EPHEMERAL volume, which contains the etcd data, on the dedicated etcd disk.
-fn etcd_volume(files: &Files) -> Option<Document> {
+fn etcd_volume(files: &Files, disks: Disks) -> Option<Document> {
     let disk = files.control_plane.etcd_disk.as_ref()?;
-    let host = files.control_plane.hosts.first()?;
-    let size = files.c.design.hosts[*host].system.disks(disk).next()?.capacity;
+    let std::ops::Range { start, end } = disks.sizes();
+    let selector = format!("!system_disk && disk.size > {start:.0}u && disk.size < {end:.0}u");
     let value = json!({
         "apiVersion": "v1alpha1", "kind": "VolumeConfig", "name": "EPHEMERAL",
-        "provisioning": { "diskSelector": { "match": disk_size_selector(to_f64(size.value)) },
+        "provisioning": { "diskSelector": { "match": selector },
         "grow": true }
     });
     Some(files.file(&value).because(
@@ -238,12 +241,6 @@ fn etcd_volume(files: &Files) -> Option<Document> {
             "Selects the disk `{disk}` by size. etcd shares it only with container images and logs."
         ),
     ))
-}
-
-/// An expression that matches a non-system disk within 5% of `size`.
-fn disk_size_selector(size: f64) -> String {
-    let (low, high) = (size * 0.95, size * 1.05);
-    format!("!system_disk && disk.size > {low:.0}u && disk.size < {high:.0}u")
 }
 
 fn pool_patch(c: &Compilation, id: PoolId, pool: &Pool) -> Document {
@@ -448,7 +445,15 @@ fn machine(c: &Compilation, host: HostId) -> Vec<Document> {
     let document = |value: Value| {
         Document::file(&value, &h.at.source, h.at.head).because("", format!("host: {}", h.name))
     };
-    std::iter::once(patch).chain(network.iter().flat_map(aliases)).map(document).collect()
+    let aliases = network.iter().flat_map(aliases);
+    std::iter::once(patch).chain(aliases).chain(own_etcd_volume(c, host)).map(document).collect()
+}
+
+/// The etcd volume of one host, if the disks of the control plane hosts differ.
+fn own_etcd_volume(c: &Compilation, host: HostId) -> Option<Value> {
+    let groups = c.design.etcd_disks();
+    let own = groups.iter().find(|group| groups.len() > 1 && group.hosts.contains(&host))?;
+    Some(etcd_volume(&Files::of(c)?, own.facts)?.value)
 }
 
 /// A LinkAliasConfig for each port that is matched by MAC address.
@@ -614,7 +619,7 @@ fn configurations(c: &Compilation, pool: &Pool) -> String {
 }
 
 fn control_plane_patches(c: &Compilation, pool: &Pool) -> String {
-    let has_disk = c.design.control_plane.as_ref().is_some_and(|cp| cp.etcd_disk.is_some());
+    let has_disk = c.design.etcd_disks().len() == 1;
     let volumes =
         if has_disk { " --config-patch-control-plane @control-plane/volumes.yaml" } else { "" };
     format!(

@@ -89,6 +89,15 @@ pub fn common(c: &Compilation, id: PoolId, units: &[&str], artifacts: &mut Artif
     artifacts.text(format!("{dir}/logind.conf"), logind);
 }
 
+/// Writes only the disk scripts, for hosts that the bundle does not install.
+pub(super) fn disk_scripts(c: &Compilation, artifacts: &mut Artifacts) {
+    for pool in c.design.pools.iter() {
+        for HostFile { name, text, .. } in scripts::disk_scripts(c, pool) {
+            artifacts.text(format!("hosts/{}/{name}", pool.name), text);
+        }
+    }
+}
+
 /// The name sorts after the file of unattended-upgrades, which limits the delay to 30 seconds.
 pub const LOGIND: &str = "/etc/systemd/logind.conf.d/zz-aic.conf";
 

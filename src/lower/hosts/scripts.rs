@@ -1,9 +1,12 @@
 //! Generates scripts that prepare a host's disks and services.
 
+use std::collections::BTreeSet;
+
 use super::HostFile;
 use crate::Compilation;
-use crate::base::quantity::to_f64;
-use crate::design::{Family, Manager, Pool, Provisioner, Raid, Storage};
+use crate::base::escape::shell_word;
+use crate::design::disks::Disks;
+use crate::design::{Family, HostGroup, HostId, Manager, Pool, Provisioner, Raid, Storage};
 
 const STOP_UNITS: &str = include_str!("scripts/stop-units.sh");
 const FIND_DISKS: &str = include_str!("scripts/find-disks.sh");
@@ -56,25 +59,19 @@ fn disable_commands(c: &Compilation, pool: &Pool) -> String {
     off
 }
 
-/// Scripts that prepare disks. Kernel device names are unknown, so the scripts find disks by size
-/// and fail if the count is wrong.
+/// Scripts that prepare disks. Kernel device names are unknown, so the scripts find disks by bus
+/// and size, and fail if the count is wrong.
 pub(super) fn disk_scripts(c: &Compilation, pool: &Pool) -> Vec<HostFile> {
     c.design.storages.iter().filter_map(|storage| storage_script(c, pool, storage)).collect()
 }
 
 fn storage_script(c: &Compilation, pool: &Pool, storage: &Storage) -> Option<HostFile> {
-    let (hosts, disks) = storage.on_disks()?;
-    let host = pool.hosts.iter().find(|h| hosts.contains(h))?;
-    let all: Vec<_> = c.design.hosts[*host].system.disks(disks).collect();
-    let size = to_f64(all.first()?.capacity.value);
-    let settings = |name: &str| {
-        format!(
-            "name={name}\ncount={}\nsmallest={:.3e}\nlargest={:.3e}\n",
-            all.len(),
-            size * 0.95,
-            size * 1.05
-        )
-    };
+    let (_, disks) = storage.on_disks()?;
+    let groups = c.design.disks_among(storage, &pool.hosts);
+    if groups.is_empty() {
+        return None;
+    }
+    let settings = |name: &str| format!("name={name}\n{}", disk_settings(c, pool, &groups));
 
     let Some(local) = storage.local() else {
         let purpose = "Creates the names in /dev/disk/by-aic that the CephCluster selects.";
@@ -96,6 +93,39 @@ fn storage_script(c: &Compilation, pool: &Pool, storage: &Storage) -> Option<Hos
     };
     let text = script(purpose, &settings, &[FIND_DISKS, VOLUME_GROUP, MOUNTS], command);
     Some(HostFile::once(&file(c, "disks", storage), text))
+}
+
+/// Sets the variables that describe the disks of the host that runs the script.
+fn disk_settings(c: &Compilation, pool: &Pool, groups: &[HostGroup<Disks>]) -> String {
+    let variables = |disks: Disks| {
+        let (Disks { bus, count, .. }, sizes) = (disks, disks.sizes());
+        format!("bus={bus} count={count} smallest={:.3e} largest={:.3e}", sizes.start, sizes.end)
+    };
+    if let [all] = groups
+        && all.hosts.len() == pool.hosts.len()
+    {
+        return variables(all.facts).replace(' ', "\n") + "\n";
+    }
+
+    let branch = |hosts: &[HostId], commands: &str| {
+        let names =
+            Vec::from_iter(hosts.iter().map(|host| shell_word(&c.design.hosts[*host].name)));
+        format!("  {}) {commands} ;;\n", names.join(" | "))
+    };
+    let mut text = String::from("host=$(uname -n)\ncase $host in\n");
+    let mut others = BTreeSet::from_iter(pool.hosts.iter().copied());
+    for group in groups {
+        text += &branch(&group.hosts, &variables(group.facts));
+        for host in &group.hosts {
+            others.remove(host);
+        }
+    }
+    if !others.is_empty() {
+        text += &branch(&Vec::from_iter(others), "exit 0");
+    }
+    text + "  *)\n    echo \"${0##*/}: the pool has no host $host; set the host name \
+        first\" >&2\n    \
+        exit 1\n    ;;\nesac\n"
 }
 
 /// The script's file name. It includes the storage name if there are several local backends.

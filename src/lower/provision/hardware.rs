@@ -51,6 +51,7 @@ struct GpuDriver {
 #[derive(Debug, Serialize)]
 struct Disks {
     name: String,
+    bus: crate::design::DiskInterface,
     bytes: i128,
     count: usize,
     /// Whether etcd or a storage backend uses the disks.
@@ -128,7 +129,13 @@ fn disks(c: &Compilation, host: HostId) -> Vec<Disks> {
         let DeviceKind::Disk(disk) = &group[0].kind else { return None };
         let name = group[0].name.clone();
         let required = used.contains(&name.as_str());
-        Some(Disks { name, bytes: disk.capacity.whole(), count: group.len(), required })
+        Some(Disks {
+            name,
+            bus: disk.interface,
+            bytes: disk.capacity.whole(),
+            count: group.len(),
+            required,
+        })
     });
     // Required disks are matched first, because the boot disk can have the same size.
     let (required, others): (Vec<_>, Vec<_>) = groups.partition(|disks| disks.required);

@@ -180,16 +180,21 @@ pub(super) fn add_control_plane(builder: &mut Builder, mount: &str) {
         let step = Step::new("keepalived", "Start keepalived", "aic-host service keepalived");
         builder.step(step.on(SERVERS));
     }
-    let disk = files.control_plane.etcd_disk.as_ref().and_then(|name| {
-        builder.c.design.hosts[*files.control_plane.hosts.first()?].system.disks(name).next()
-    });
+    let design = &builder.c.design;
+    let groups = design.etcd_disks();
     let source = format!("control-plane/{mount}");
-    if let Some(disk) = disk.filter(|_| builder.has(&source) && !etcd::is_external(&files)) {
+    if !groups.is_empty() && builder.has(&source) && !etcd::is_external(&files) {
         // systemd would mount a known unit below the older mount of a k3s or RKE2 host.
         let directory = if mount.contains("rancher") { "/etc/aic" } else { "/etc/systemd/system" };
         builder.file(&source, &format!("{directory}/{mount}"), SERVERS, "");
-        let run = format!("aic-host etcd-disk {mount} {}", disk.capacity.whole());
-        builder.step(Step::new("etcd-disk", "Mount the etcd disk", run).checked().on(SERVERS));
+        for group in &groups {
+            let run = format!("aic-host etcd-disk {mount} {}", group.facts.bytes);
+            let mut step = Step::new("etcd-disk", "Mount the etcd disk", run).checked().on(SERVERS);
+            if groups.len() > 1 {
+                step.hosts = group.hosts.iter().map(|id| design.hosts[*id].name.clone()).collect();
+            }
+            builder.step(step);
+        }
     }
 }
 
@@ -208,6 +213,8 @@ pub(super) fn add_erasure(builder: &mut Builder) {
             _ => continue,
         };
         let title = format!("Delete the data of storage `{name}`");
-        builder.step(Step::new("erase", title, run).during(Phase::Erase));
+        let hosts =
+            storage.hosts().iter().map(|id| builder.c.design.hosts[*id].name.clone()).collect();
+        builder.step(Step { hosts, ..Step::new("erase", title, run).during(Phase::Erase) });
     }
 }

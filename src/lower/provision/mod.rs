@@ -147,6 +147,9 @@ pub(crate) struct Step {
     pub roles: Vec<Role>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pool: Option<String>,
+    /// If not empty, only these hosts run the step.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
     pub run: String,
     /// A command that succeeds if the step has nothing to do.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -206,6 +209,9 @@ impl Step {
 
     /// The hosts that run the step, as a phrase that follows "on".
     pub(crate) fn hosts(&self) -> String {
+        if !self.hosts.is_empty() {
+            return crate::base::names::some_of(&self.hosts);
+        }
         let roles = describe(&self.roles);
         self.pool.as_ref().map_or(roles.into(), |pool| format!("{roles} in pool `{pool}`"))
     }

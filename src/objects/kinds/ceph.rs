@@ -59,13 +59,14 @@ parts! {
     Storage {
         use_all_nodes: bool,
         use_all_devices: bool,
-        device_path_filter: String,
+        device_path_filter: Option<String>,
         near_full_ratio: f64,
         backfill_full_ratio: f64,
         full_ratio: f64,
         nodes: Vec<StorageNode>,
     }
-    StorageNode { name: String }
+    StorageNode { name: String, devices: Option<Vec<Device>> }
+    Device { name: String }
     DisruptionManagement { manage_pod_budgets: bool }
     /// A Ceph pool. Either `replicated` or `erasureCoded` is set. `name` is used only in the pool
     /// list of a file system.

@@ -26,10 +26,17 @@ const AGENTS: i128 = 15;
 const LOG_BYTES: i128 = 1 << 30;
 
 fn calculate(cx: &Context) -> Vec<Calculation> {
-    cx.self_managed_control_plane()
-        .map(|plane| Etcd::new(cx, plane).calculation())
-        .into_iter()
-        .collect()
+    let Some(plane) = cx.self_managed_control_plane() else { return Vec::new() };
+    let etcd = Etcd::new(cx, plane);
+    let mut calculation = etcd.calculation();
+
+    // Earlier versions read only the disk of the first member.
+    let first = disk(cx, plane, plane.etcd_hosts.get(..1).unwrap_or_default());
+    let earlier = Etcd { disk: first, ..etcd }.calculation().fault;
+    if earlier.is_none_or(|fault| fault.severity != Severity::Error) {
+        calculation.fault = calculation.fault.map(|fault| fault.since("0.6.0"));
+    }
+    vec![calculation]
 }
 
 struct Etcd<'a> {
@@ -40,17 +47,29 @@ struct Etcd<'a> {
     disk: Option<Quantity>,
 }
 
-fn disk(cx: &Context, control_plane: &ControlPlane) -> Option<Quantity> {
-    let host = cx.host(*control_plane.etcd_hosts.first()?);
+/// The smallest etcd disk of these members.
+fn disk(
+    cx: &Context,
+    control_plane: &ControlPlane,
+    hosts: &[crate::design::HostId],
+) -> Option<Quantity> {
     let name = control_plane.etcd_disk.as_deref().unwrap_or("boot");
-    host.system.disks(name).next().map(|disk| disk.capacity)
+    let hosts = cx.one_host_per_system(hosts);
+    hosts
+        .filter_map(|host| Some(host.system.disks(name).next()?.capacity))
+        .min_by_key(|size| size.value)
 }
 
 impl<'a> Etcd<'a> {
     fn new(cx: &Context, control_plane: &'a ControlPlane) -> Self {
         let nodes = cx.node_count() as i128;
         let pods: i128 = cx.nodes.pods.iter().flatten().map(|shape| shape.count as i128).sum();
-        Self { control_plane, nodes, pods: pods + nodes * AGENTS, disk: disk(cx, control_plane) }
+        Self {
+            control_plane,
+            nodes,
+            pods: pods + nodes * AGENTS,
+            disk: disk(cx, control_plane, &control_plane.etcd_hosts),
+        }
     }
 
     /// The estimated size of all cluster objects, in bytes.

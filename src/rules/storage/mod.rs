@@ -1,6 +1,7 @@
 //! Rules for storage: access modes, failure domains, capacity, checkpoints and GPUDirect Storage.
 
 pub(super) mod access_mode;
+pub(super) mod ambiguous_disks;
 mod backup_target;
 pub(super) mod cache_source;
 pub(super) mod checkpoint_ephemeral;
@@ -11,6 +12,7 @@ pub(super) mod failure_domains;
 pub(super) mod gds_path;
 pub(super) mod infrequent_checkpoints;
 pub(super) mod invalid_storage_config;
+pub(super) mod mixed_disk_classes;
 pub(super) mod no_checkpoint;
 pub(super) mod no_recovery_capacity;
 pub(super) mod pinned_volume;
@@ -59,6 +61,8 @@ pub static RULES: &[&Rule] = &[
     &backup_target::RULE,
     &unwritable_volume::RULE,
     &unreadable_server::RULE,
+    &ambiguous_disks::RULE,
+    &mixed_disk_classes::RULE,
 ];
 
 /// Returns the workloads that write checkpoints, with their checkpoint settings.

@@ -20,9 +20,8 @@ use super::super::{Input, Namespaced};
 use crate::base::compact::{IntoMap as _, map_of};
 use crate::base::quantity::to_f64;
 use crate::design::ceph_daemons::{Daemon, MANAGER, METADATA_SERVER, MONITOR, OBJECT_GATEWAY, OSD};
-use crate::design::{
-    Ceph, Defaults, FailureDomain, HostId, NetworkId, PartKind, Storage, StoragePart,
-};
+use crate::design::disks::Disks;
+use crate::design::{Ceph, Defaults, FailureDomain, NetworkId, PartKind, Storage, StoragePart};
 use crate::topology::storage::monitor_domain;
 
 /// The namespace of the Rook operator and the Ceph cluster.
@@ -189,7 +188,7 @@ impl Cluster<'_> {
                 ),
             )
             .because(
-                "/spec/storage/devicePathFilter",
+                "/spec/storage",
                 format!(
                     "Matches the names that osd-names.sh assigns to the `{}` disks, so Ceph \
                 never uses undeclared disks.",
@@ -266,16 +265,27 @@ impl Cluster<'_> {
     fn disks(&self) -> ceph::Storage {
         let hosts = &self.input.design().hosts;
         let backfill = crate::topology::storage::backfill_ratio(self.ceph);
-        let node = |host: &HostId| StorageNode { name: hosts[*host].name.clone() };
+        let name = &self.ceph.disks;
+        let lists_devices = self.input.design().lock.has(Defaults::PLANNED_CEPH);
+
+        let mut nodes = Vec::new();
+        for host in self.ceph.hosts.iter().map(|host| &hosts[*host]) {
+            let count = Disks::of(&host.system, name).map_or(0, |disks| disks.count);
+            let device = |index| ceph::Device { name: format!("/dev/disk/by-aic/{name}-{index}") };
+            let devices = lists_devices.then(|| (0..count).map(device).collect());
+            nodes.push(StorageNode { name: host.name.clone(), devices });
+        }
+
         ceph::Storage {
             use_all_nodes: false,
             use_all_devices: false,
-            device_path_filter: format!("^/dev/disk/by-aic/{}-[0-9]+$", self.ceph.disks),
+            device_path_filter: (!lists_devices)
+                .then(|| format!("^/dev/disk/by-aic/{name}-[0-9]+$")),
             // Ceph reports OSD_OUT_OF_ORDER_FULL if the three ratios do not ascend.
             near_full_ratio: to_f64(self.ceph.fill.value.min(backfill)),
             backfill_full_ratio: to_f64(backfill),
             full_ratio: 0.95,
-            nodes: self.ceph.hosts.iter().map(node).collect(),
+            nodes,
         }
     }
 
