@@ -56,6 +56,9 @@ impl Defaults {
     /// them.
     pub(crate) const PLANNED_CEPH: Self = Self::Fifth;
 
+    /// The generation that deletes the `per_host` volumes of a job with its pods.
+    pub(crate) const FREED_SCRATCH: Self = Self::Fifth;
+
     /// The generation used for a design without a lock file.
     pub const NEWEST: Self = Self::Fifth;
 

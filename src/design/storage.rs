@@ -132,6 +132,24 @@ impl Design {
         (!is_own).then_some(&server.server)
     }
 
+    /// The access mode of a storage's static PersistentVolumes. Kubernetes does not allow
+    /// ReadWriteOncePod together with another mode.
+    pub(crate) fn static_access(&self, storage: &Storage) -> Access {
+        let own =
+            self.volumes.iter().filter(|volume| self.storages[volume.storage].name == storage.name);
+        let modes = Vec::from_iter(own.map(|volume| volume.access));
+        let is_single_pod =
+            !modes.is_empty() && modes.iter().all(|mode| *mode == Access::ReadWriteOncePod);
+        if is_single_pod { Access::ReadWriteOncePod } else { Access::ReadWriteOnce }
+    }
+
+    /// Whether the pods of a job claim the volume, so that no later pod uses its data.
+    pub(crate) fn is_scratch(&self, id: VolumeId) -> bool {
+        let mut jobs = self.workloads.iter().filter(|workload| !workload.is_served());
+        self.volumes[id].per_host
+            && jobs.any(|job| job.mounts.iter().any(|mount| mount.volume == id))
+    }
+
     pub(crate) fn has_ceph(&self) -> bool {
         self.storages.iter().any(|storage| storage.ceph().is_some())
     }
@@ -155,9 +173,10 @@ impl Design {
 
     /// The storage backend and part index that provide a StorageClass.
     pub fn storage_of_class(&self, class: &str) -> Option<(StorageId, Option<usize>)> {
+        let original = class.strip_suffix(SCRATCH_SUFFIX).unwrap_or(class);
         self.storages.with_ids().find_map(|(id, storage)| {
             let mut parts = (0..storage.parts().len()).map(Some).chain([None]);
-            Some((id, parts.find(|part| storage.class(*part) == class)?))
+            Some((id, parts.find(|part| [class, original].contains(&&*storage.class(*part)))?))
         })
     }
 }
@@ -301,6 +320,9 @@ impl Storage {
     }
 }
 
+/// Ends the name of the StorageClass that deletes its volumes. No declared name has a dot.
+pub(crate) const SCRATCH_SUFFIX: &str = ".scratch";
+
 /// The default replica count without erasure coding.
 const DEFAULT_REPLICAS: i64 = 3;
 
@@ -393,4 +415,17 @@ shape! {
 /// Splits an address such as `filer.example.com:/export` into host and path.
 pub fn split_server(server: &str) -> (&str, &str) {
     server.rsplit_once(":/").unwrap_or((server, ""))
+}
+
+impl Workload {
+    /// The number of pods that can hold a `per_host` claim. A finished pod keeps its claim until
+    /// the pod is deleted.
+    pub(crate) fn pods_with_claims(&self) -> i64 {
+        let replicas = self.autoscale().first().map_or(self.replicas, |scale| scale.max).max(1);
+        let runs = match self.kind {
+            WorkloadKind::Batch { completions, .. } => completions.max(1),
+            _ => 1,
+        };
+        self.nodes.saturating_mul(replicas).saturating_mul(runs)
+    }
 }

@@ -77,6 +77,9 @@ pub struct Nodes {
     /// The shape of each host, as an index into `shapes`.
     pub shape_of_host: Table<Host, Option<Id<NodeShape>>>,
     pub(crate) shared_claims: Vec<placement::volumes::SharedClaim>,
+    pub(crate) unbound_claims: Vec<placement::claims::Unbound>,
+    /// Whether the pods that do not fit might do so without their local volumes.
+    pub(crate) lacks_only_volumes: bool,
     /// Distinct shapes.
     pub shapes: Table<NodeShape>,
     /// Labels that the bundle sets, by host.

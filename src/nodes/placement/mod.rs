@@ -5,6 +5,7 @@
 //! predict the choices of kube-scheduler. Queued workloads are then admitted as Kueue admits them.
 
 pub(crate) mod addons;
+pub(crate) mod claims;
 mod queued;
 pub(crate) mod restart;
 pub mod search;
@@ -51,6 +52,9 @@ pub struct Scarcity {
 impl Scarcity {
     /// Describes the shortage and how many more hosts would fix it.
     pub fn text(&self, design: &Design, nodes: &Nodes) -> String {
+        if let Some(claim) = nodes.unbound_claims.first() {
+            return claim.message.clone();
+        }
         if let Some(claim) = nodes.shared_claims.iter().find(|claim| claim.is_impossible()) {
             return format!("the pods that mount PVC `{}` cannot all attach it", claim.name);
         }
@@ -151,6 +155,9 @@ pub fn place(design: &Design, manifests: &[Manifest], nodes: &mut Nodes) {
         candidates_of_manifest(design, nodes, (manifest, manifests), &mut pods[manifest.workload])
     });
     let mut model = model(design, nodes, &pods);
+    let node_resources = model.resources.len();
+    nodes.unbound_claims = claims::constrain(design, manifests, &mut model);
+    let has_local_volumes = model.resources.len() > node_resources;
     let constraints = volumes::constrain(design, manifests, &mut model);
     nodes.shared_claims = constraints.claims;
 
@@ -167,8 +174,14 @@ pub fn place(design: &Design, manifests: &[Manifest], nodes: &mut Nodes) {
     } else {
         proof
     };
+    nodes.lacks_only_volumes = has_local_volumes
+        && nodes.proof != Proof::Fits
+        && proof_without_volumes(design, nodes) == Proof::Unknown;
     if let Some(free) = empty {
         queued::admit(design, nodes, &model, free);
+    }
+    if !nodes.unbound_claims.is_empty() && nodes.proof == Proof::Fits {
+        nodes.proof = Proof::Short(Scarcity::default());
     }
 }
 

@@ -22,6 +22,7 @@ pub(super) mod second_ceph;
 pub(super) mod split_volume;
 pub(super) mod stale_listing;
 pub(super) mod storage_demand;
+pub(super) mod unbound_claim;
 pub(super) mod unknown_disk;
 pub(super) mod unreachable_storage;
 pub(super) mod unreadable_server;
@@ -63,6 +64,7 @@ pub static RULES: &[&Rule] = &[
     &unreadable_server::RULE,
     &ambiguous_disks::RULE,
     &mixed_disk_classes::RULE,
+    &unbound_claim::RULE,
 ];
 
 /// Returns the workloads that write checkpoints, with their checkpoint settings.

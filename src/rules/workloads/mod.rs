@@ -92,7 +92,10 @@ impl Unplaced<'_> {
             .diagnostic(self.message())
             .at(self.workload.at.head, count_of(self.shape.count, "pod"))
             .at(self.pool.at.head, hosts);
-        let diagnostic = self.addon_note(cx).into_iter().fold(diagnostic, Diagnostic::note);
+        let mut diagnostic = self.addon_note(cx).into_iter().fold(diagnostic, Diagnostic::note);
+        if cx.nodes.lacks_only_volumes {
+            diagnostic = diagnostic.since("0.6.0");
+        }
         match &cx.nodes.proof {
             Proof::Short(scarcity) => diagnostic.note(scarcity.text(cx.design, cx.nodes)),
             Proof::Fits | Proof::Unknown => diagnostic,

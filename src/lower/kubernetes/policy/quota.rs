@@ -10,7 +10,7 @@ use super::super::namespaces::Tenancy;
 use super::super::{Input, storage};
 use super::workloads_in;
 use crate::base::compact::IntoMap as _;
-use crate::design::{Design, PartKind, Scheduler, StorageId, VolumeId};
+use crate::design::{PartKind, Scheduler};
 use crate::nodes::resources;
 use k8s_openapi::api::core::v1::{ScopeSelector, ScopedResourceSelectorRequirement};
 
@@ -23,7 +23,7 @@ pub(super) fn quota(input: &Input, namespace: &str, tenancy: Tenancy) -> Documen
     let names = if by_kueue { BTreeSet::new() } else { gpu_resource_names(input) };
     let mut hard: BTreeMap<String, Quantity> =
         names.iter().map(|name| gpu_quota(input, namespace, name)).into_map();
-    let storage = storage_quotas(input.design(), namespace);
+    let storage = storage_quotas(input, namespace);
     let about_storage =
         if storage.is_empty() { "" } else { "\nStorage limits match the declared PVCs." };
     hard.extend(storage);
@@ -89,36 +89,40 @@ fn unqueued_gpus(input: &Input, namespace: &str, name: &str) -> i128 {
 }
 
 /// The storage that the namespace requests from each Ceph StorageClass.
-fn storage_quotas(design: &Design, namespace: &str) -> Vec<(String, Quantity)> {
-    let clusters = design.storages.with_ids().filter(|(_, s)| s.ceph().is_some());
-    let parts = clusters.flat_map(|(id, storage)| {
-        let parts = storage.parts().iter().enumerate();
-        parts.filter(|(_, p)| p.kind != PartKind::Object).map(move |(part, _)| (id, part))
-    });
-    parts.map(|(id, part)| storage_class_quota(design, namespace, id, part)).collect()
-}
+fn storage_quotas(input: &Input, namespace: &str) -> Vec<(String, Quantity)> {
+    let design = input.design();
+    let mut requests: BTreeMap<String, i128> = BTreeMap::new();
+    for cluster in design.storages.iter() {
+        let parts =
+            cluster.parts().iter().enumerate().filter(|(_, own)| own.kind != PartKind::Object);
+        requests.extend(parts.map(|(part, _)| (cluster.class(Some(part)), 0)));
+    }
 
-fn storage_class_quota(
-    design: &Design,
-    namespace: &str,
-    cluster: StorageId,
-    part: usize,
-) -> (String, Quantity) {
-    let volumes = design.volumes.with_ids().filter(|(id, volume)| {
-        volume.storage == cluster
-            && volume.part.unwrap_or(0) == part
-            && is_mounted(design, namespace, *id)
-    });
-    let bytes: i128 = volumes.map(|(_, volume)| volume.size.whole()).sum();
-    let class = storage::class_of(design, cluster, Some(part));
-    (
-        format!("{class}.storageclass.storage.k8s.io/requests.storage"),
-        Quantity(resources::format_bytes(bytes)),
-    )
-}
+    for (id, volume) in design.volumes.with_ids() {
+        let class = storage::class_of(design, volume.storage, volume.part);
+        if !requests.contains_key(&class) {
+            continue;
+        }
+        let scratch = storage::scratch_class(input, volume).filter(|_| design.is_scratch(id));
+        if let Some(name) = &scratch {
+            requests.entry(name.clone()).or_default();
+        }
 
-fn is_mounted(design: &Design, namespace: &str, volume: VolumeId) -> bool {
-    workloads_in(design, namespace).any(|w| w.mounts.iter().any(|m| m.volume == volume))
+        let users =
+            workloads_in(design, namespace).filter(|w| w.mounts.iter().any(|m| m.volume == id));
+        for user in users.take(if volume.per_host { usize::MAX } else { 1 }) {
+            let claims = if volume.per_host { user.pods_with_claims() } else { 1 };
+            let class = scratch.as_ref().filter(|_| !user.is_served()).unwrap_or(&class);
+            *requests.entry(class.clone()).or_default() += volume.size.whole() * i128::from(claims);
+        }
+    }
+
+    let mut quotas = Vec::new();
+    for (class, bytes) in requests {
+        let key = format!("{class}.storageclass.storage.k8s.io/requests.storage");
+        quotas.push((key, Quantity(resources::format_bytes(bytes))));
+    }
+    quotas
 }
 
 /// Forbids the system PriorityClasses in a queue's namespace.

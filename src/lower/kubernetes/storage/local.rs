@@ -63,11 +63,14 @@ fn volumes_of_host(
     host: HostId,
 ) -> Vec<Document> {
     let d = input.design();
+    let access = super::access_mode(d.static_access(storage));
     let host_name = &d.hosts[host].name;
     let disks = mounted(d, storage, nvme, host).into_iter().enumerate();
     disks
         .map(|(n, (path, size))| {
-            let spec = Some(spec(storage, host_name, path, size));
+            let access_modes = Some(strings([access]));
+            let spec =
+                Some(PersistentVolumeSpec { access_modes, ..spec(storage, host_name, path, size) });
             let name = format!("{}-{host_name}-{n}", storage.name);
             let object = PersistentVolume { spec, ..Default::default() };
             input.maker.cluster(&storage.at, &name, object)
@@ -79,7 +82,6 @@ fn volumes_of_host(
 fn spec(storage: &Storage, host: &str, path: String, size: i128) -> PersistentVolumeSpec {
     PersistentVolumeSpec {
         capacity: Some(storage_size(size)),
-        access_modes: Some(strings(["ReadWriteOnce"])),
         persistent_volume_reclaim_policy: Some("Retain".into()),
         storage_class_name: Some(storage.name.clone()),
         local: Some(LocalVolumeSource { path, fs_type: None }),

@@ -5,6 +5,7 @@ mod direct;
 mod folders;
 mod images;
 mod local;
+mod scratch;
 mod servers;
 mod snapshots;
 
@@ -27,13 +28,15 @@ pub use crate::design::split_server as place;
 pub use direct::{
     CONFIGURATION as DIRECT_CONFIGURATION, FOLDER as DIRECT_FOLDER, used as is_direct,
 };
+pub(crate) use scratch::scratch_class;
 pub use servers::directory;
 
 /// Generates `storage/`.
 pub fn lower(input: &Input, artifacts: &mut Artifacts) {
     let d = input.design();
     d.storages.iter().for_each(|storage| lower_backend(input, storage, artifacts));
-    let classes = d.storages.iter().flat_map(|storage| classes(input, storage)).collect();
+    let classes = d.storages.iter().flat_map(|storage| classes(input, storage));
+    let classes = classes.chain(scratch::classes(input)).collect();
     artifacts.objects("kubernetes/storage/storageclasses.yaml", classes);
     let claims = d.volumes.with_ids().flat_map(|(id, volume)| claims(input, id, volume)).collect();
     artifacts.objects("kubernetes/storage/volumes.yaml", claims);

@@ -117,7 +117,11 @@ impl Template<'_> {
     fn ephemeral_volumes(&self) -> impl Iterator<Item = Volume> {
         let is_stateful = self.shape.controller == Controller::StatefulSet;
         let volumes = self.declared_volumes(true).filter(move |_| !is_stateful);
-        volumes.map(move |volume| ephemeral(self.input.design(), volume))
+        volumes.map(move |volume| {
+            let class =
+                storage::scratch_class(self.input, volume).filter(|_| !self.workload.is_served());
+            ephemeral(self.input.design(), volume, class)
+        })
     }
 
     /// The volumes that aic adds for huge pages, shared memory, cuFile and the GKE NCCL plugin.
@@ -156,9 +160,11 @@ fn pvc_volume(volume: &design::Volume, read_only: bool) -> Volume {
 }
 
 /// A generic ephemeral volume, which is deleted with its pod.
-fn ephemeral(design: &Design, volume: &design::Volume) -> Volume {
-    let template =
-        PersistentVolumeClaimTemplate { spec: storage::claim(design, volume), metadata: None };
+fn ephemeral(design: &Design, volume: &design::Volume, class: Option<String>) -> Volume {
+    let mut spec = storage::claim(design, volume);
+    spec.storage_class_name = class.or(spec.storage_class_name);
+
+    let template = PersistentVolumeClaimTemplate { spec, metadata: None };
     Volume {
         name: volume.name.clone(),
         ephemeral: Some(EphemeralVolumeSource { volume_claim_template: Some(template) }),

@@ -1,0 +1,49 @@
+use crate::base::{Diagnostic, Report, Severity};
+use crate::design::{Provisioner, Volume};
+use crate::rules::{Check::Plain, Context, Rule};
+
+pub static RULE: Rule = Rule {
+    code: "AIC1228",
+    severity: Severity::Error,
+    summary: "PVC finds no volume on the local disks",
+    since: "0.6.0",
+    check: Plain(check),
+    ..rule!("unbound-claim")
+};
+
+fn check(cx: &Context, report: &mut Report) {
+    for claim in &cx.nodes.unbound_claims {
+        report.push(
+            RULE.diagnostic(&claim.message)
+                .at(claim.at, "stays Pending")
+                .at(cx.design.storages[claim.storage].at.field("disks"), "provides the volumes")
+                .help(claim.help),
+        );
+    }
+
+    for (id, volume) in cx.volumes() {
+        if cx.design.is_scratch(id) {
+            report.extend(used_up(cx, volume));
+        }
+    }
+}
+
+fn used_up(cx: &Context, volume: &Volume) -> Option<Diagnostic> {
+    let storage = &cx.design.storages[volume.storage];
+    storage.local().filter(|local| local.provisioner == Provisioner::Static)?;
+
+    let message = format!(
+        "each run of a job that mounts volume `{}` uses up a PersistentVolume of storage `{}`",
+        volume.name, storage.name
+    );
+    Some(
+        RULE.diagnostic(message)
+            .with_severity(Severity::Warning)
+            .at(volume.at.field("per_host"), "one claim per pod")
+            .why(
+                "nothing empties a static volume, so it stays Released, and later runs \
+                stay Pending",
+            )
+            .help("use a storage with `provisioner = topolvm`, which deletes such volumes"),
+    )
+}
