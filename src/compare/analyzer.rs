@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use super::disks;
 use super::fields::{self, Field, Path, Step};
 use super::files::{self, Difference, File};
 use super::host_drivers::Upgrade;
@@ -33,6 +34,7 @@ pub(super) const OLD_BUNDLE: &str = "Old bundle";
 pub(super) const HOSTS_OF: &str = "Hosts of ";
 pub(super) const DRIVER_OF: &str = "GPU driver of pool ";
 pub(super) const RELEASE: &str = "Release ";
+pub(super) const DISKS_OF: &str = "Disks of ";
 
 /// The field that records an object's move to another Flux Kustomization.
 pub(super) const OWNER_FIELD: &str = "kustomization";
@@ -81,6 +83,7 @@ pub(super) fn changes(
     for (subject, hosts, fact) in super::holders::losses(old, [before, after]) {
         analyzer.setting(&format!("{HOSTS_OF}{subject}"), "hosts", [&hosts.join(", "), ""], fact);
     }
+    analyzer.disks();
     for upgrade in super::host_drivers::upgrades(old, new)? {
         analyzer.host_driver(upgrade);
     }
@@ -197,6 +200,48 @@ impl ImpactAnalyzer<'_> {
                 None => self.added(name, object),
             }
         }
+    }
+
+    fn disks(&mut self) {
+        let after = self.after;
+        for change in disks::changes([self.old, self.new], [self.before, after]) {
+            let name =
+                format!("{DISKS_OF}storage {} on {}", change.storage, some_of(&change.hosts));
+            let [old, new] = [&change.old, &change.new].map(ToString::to_string);
+            self.storage_setting(&change.storage, &name, "disks", [&old, &new], change.fact());
+        }
+
+        let Some(ceph) = after.ceph() else { return };
+        for disks::CrushMove { host, locations: [old, new] } in
+            disks::crush_moves(self.before, after)
+        {
+            let name = format!("{DISKS_OF}{}", host.name);
+            self.storage_setting(
+                &ceph.name,
+                &name,
+                "location",
+                [&old, &new],
+                impact::storage::CRUSH_MOVE,
+            );
+        }
+    }
+
+    fn storage_setting(
+        &mut self,
+        storage: &str,
+        name: &str,
+        field: &str,
+        [old, new]: [&str; 2],
+        fact: &'static Fact,
+    ) {
+        let declaration = format!("storage.{storage}");
+        let origin = Some((&*declaration, None));
+        let subject =
+            Subject { file: "plan.json", object: Some(name), origin, ..Subject::default() };
+
+        let path = Path(vec![Step::Key(field.into())]);
+        let fields = vec![Field { path, old: Some(old.into()), new: Some(new.into()) }];
+        self.add(subject, ChangeKind::Fields { renamed_from: None, fields }, Some(fact));
     }
 
     /// Reports a changed value that belongs to no single field of a file.
@@ -350,7 +395,7 @@ impl ImpactAnalyzer<'_> {
             let pointer = field.path.pointer();
             let source =
                 maps.find_map(|(map, own)| map.override_of(&own.file, own.index, &pointer));
-            let rule = rule_of(field);
+            let rule = impact::creation::refusal(&sides[1].value, field).or_else(|| rule_of(field));
             let is_mild = |limit| rule.is_none_or(|rule| rule.impact <= limit);
             let is_descriptive = || is_mild(Impact::None) && overrides::is_descriptive(field);
             let fact = match source {
@@ -382,7 +427,8 @@ impl ImpactAnalyzer<'_> {
                 && !self.names_default_class(name, field)
                 && !is_inert(field)
         });
-        relevant.map(judge).reduce(|a, b| if b.0.impact > a.0.impact { b } else { a })
+        let rank = |fact: &Fact| (fact.impact, impact::creation::is_refusal(fact));
+        relevant.map(judge).reduce(|a, b| if rank(b.0) > rank(a.0) { b } else { a })
     }
 
     /// Whether a PVC starts to name the class that the API server has already given to it.
@@ -466,6 +512,7 @@ impl ImpactAnalyzer<'_> {
             source: reason.map(|fact| fact.source),
             touches,
             group: group.to_owned(),
+            is_refused: fact.is_some_and(impact::creation::is_refusal),
             is_unchecked: is_unchecked && impact == Impact::Unknown,
             has_user_values,
         });

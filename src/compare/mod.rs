@@ -6,6 +6,7 @@ mod blocks;
 #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI runs Helm"))]
 pub(crate) mod charts;
 mod cluster;
+mod disks;
 mod drift;
 pub mod fields;
 mod files;
@@ -113,6 +114,8 @@ pub struct Comparison {
     #[serde(skip)]
     installs_driver: bool,
     #[serde(skip)]
+    disks: Vec<disks::DiskChange>,
+    #[serde(skip)]
     moved_cables: Vec<String>,
     /// The images that the new bundle first needs in a registry mirror.
     #[serde(skip)]
@@ -152,6 +155,9 @@ pub struct Change {
     /// Whether the impact is unknown, and the change does not fail for that.
     #[serde(skip)]
     is_unchecked: bool,
+    /// Whether the setting applies only at creation, so that no command can change it.
+    #[serde(skip)]
+    is_refused: bool,
     /// Whether the change is to Helm values that the user wrote.
     #[serde(skip)]
     has_user_values: bool,
@@ -300,6 +306,7 @@ fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, Stri
     changes.order_by(|a, b| b.impact.cmp(&a.impact).then_with(|| a.file.cmp(&b.file)));
 
     Ok(Comparison {
+        disks: disks::changes([old, new], [&before, &after]),
         cluster: cluster::compare(&before, &after),
         losses: lost.into_iter().map(|lost| Loss::new(lost, &changes, &maps)).collect(),
         install: new.json(provision::PATH)?,

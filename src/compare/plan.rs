@@ -183,6 +183,9 @@ pub struct Storage {
     pub usable_bytes: Option<f64>,
     #[serde(default)]
     pub(super) kind: String,
+    /// Empty in plans before 0.6.0.
+    #[serde(default)]
+    pub(super) disks: Vec<super::disks::Group>,
 }
 
 #[derive(Debug, Deserialize)]

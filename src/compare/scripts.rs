@@ -33,20 +33,23 @@ fn stopped_units(script: &str) -> Vec<&str> {
 
 /// The settings of a disk script. Its file name says what it does with the disks.
 #[derive(PartialEq)]
-struct DiskTask<'a> {
-    name: &'a str,
-    count: &'a str,
-    smallest: &'a str,
-    is_striped: bool,
+pub(super) struct DiskTask<'a> {
+    pub name: &'a str,
+    pub bus: &'a str,
+    pub count: &'a str,
+    pub smallest: &'a str,
+    pub is_striped: bool,
 }
 
 impl<'a> DiskTask<'a> {
-    fn read(script: &'a str) -> Option<Self> {
+    /// `None` if the hosts of the pool have different settings.
+    pub fn read(script: &'a str) -> Option<Self> {
         let setting = |key: &str| script.lines().find_map(|line| line.strip_prefix(key));
         let Some(name) = setting("name=") else { return Self::read_older(script) };
 
         Some(Self {
             name,
+            bus: setting("bus=").unwrap_or("nvme"),
             count: setting("count=")?,
             smallest: setting("smallest=")?,
             is_striped: script.lines().last() == Some("mount_striped_disks"),
@@ -59,6 +62,7 @@ impl<'a> DiskTask<'a> {
             |pattern: &str| Some(Regex::new(pattern).ok()?.captures(script)?.get(1)?.as_str());
         Some(Self {
             name: find(r"(?:\nvgs |' /mnt/aic/|/60-aic-)([A-Za-z0-9_-]+)")?,
+            bus: "nvme",
             count: find(r" -eq ([0-9]+) ")?,
             smallest: find(r"\$2 > ([^ ]+) ")?,
             is_striped: script.contains(" --stripes "),

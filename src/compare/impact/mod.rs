@@ -3,6 +3,7 @@
 
 mod cloud;
 mod control_plane;
+pub(super) mod creation;
 mod gateways;
 pub(super) mod gitops;
 pub(super) mod harmless;

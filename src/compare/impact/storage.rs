@@ -4,9 +4,9 @@ use super::{Fact, Impact, When};
 
 const VOLUMES: &str = "https://kubernetes.io/docs/concepts/storage/persistent-volumes/";
 const POOLS: &str = "https://docs.ceph.com/en/latest/rados/operations/pools/";
-const ERASURE: &str = "https://docs.ceph.com/en/latest/rados/operations/erasure-code/";
-const EC_CHANGE: &str =
-    "the erasure code profile of a Ceph pool is immutable; the data must be migrated to a new pool";
+const OSDS: &str =
+    "https://rook.io/docs/rook/latest-release/Storage-Configuration/Advanced/ceph-osd-mgmt/";
+const CLUSTER: &str = "https://rook.io/docs/rook/latest-release/CRDs/Cluster/ceph-cluster-crd/";
 const CEPH: &[&str] = &[
     "CephCluster",
     "CephFilesystem",
@@ -22,6 +22,55 @@ pub const NO_EXPANSION: &Fact = &Fact::new(
     "the StorageClass cannot expand volumes, so the API server refuses the new size",
     VOLUMES,
 );
+
+pub const MORE_OSDS: &Fact =
+    &Fact::new(&[], "", Impact::Rebuild, "Ceph rebalances data onto the new disks", OSDS);
+pub const FEWER_OSDS: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::Rebuild,
+    "Ceph must copy the data off these disks before they are removed",
+    OSDS,
+);
+pub const MORE_LOCAL_DISKS: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::None,
+    "the new disks are added, and volumes keep their data",
+    "docs/operations.md",
+);
+pub const CRUSH_MOVE: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::Rebuild,
+    "Ceph moves data after the host has moved in the CRUSH map",
+    OSDS,
+);
+
+const fn of_clients(field: &'static str) -> Fact {
+    Fact::new(
+        &["CephCluster"],
+        field,
+        Impact::None,
+        "only new mounts and health reports change",
+        CLUSTER,
+    )
+}
+
+const fn disk_names(field: &'static str) -> Fact {
+    Fact::new(
+        &["CephCluster"],
+        field,
+        Impact::None,
+        "a change of the disks is reported separately",
+        OSDS,
+    )
+}
+
+const fn crush_updates(field: &'static str) -> Fact {
+    let why = "data moves only if the pool does not have its declared failure domain yet";
+    Fact::new(CEPH, field, Impact::None, why, POOLS)
+}
 
 pub const FACTS: &[Fact] = &[
     Fact::new(
@@ -116,12 +165,17 @@ pub const FACTS: &[Fact] = &[
         "the data directory of the Ceph monitors is immutable",
         "ceph.rook.io/CephCluster: `DataDirHostPath is immutable`",
     ),
+    of_clients("spec.security"),
+    of_clients("spec.csi"),
+    of_clients("spec.healthCheck"),
+    disk_names("spec.storage.devicePathFilter"),
+    disk_names("spec.storage.nodes.*.devices"),
     Fact::new(
         &["CephCluster"],
         "spec.storage",
         Impact::Rebuild,
         "Ceph copies data off disks before they are removed and rebalances data onto new disks",
-        "https://rook.io/docs/rook/latest-release/Storage-Configuration/Advanced/ceph-osd-mgmt/",
+        OSDS,
     ),
     Fact::new(
         &["CephCluster"],
@@ -135,7 +189,7 @@ pub const FACTS: &[Fact] = &[
         "spec",
         Impact::RollingRestart,
         "the operator restarts the affected daemons",
-        "https://rook.io/docs/rook/latest-release/CRDs/Cluster/ceph-cluster-crd/",
+        CLUSTER,
     ),
     Fact::new(
         &["CephFilesystemSubVolumeGroup"],
@@ -158,29 +212,25 @@ pub const FACTS: &[Fact] = &[
         "the object store's gateway pods are replaced",
         "https://rook.io/docs/rook/latest-release/CRDs/Object-Storage/ceph-object-store-crd/",
     ),
-    Fact::new(
-        &["CephObjectStore"],
-        "spec.dataPool.erasureCoded",
-        Impact::DataLoss,
-        EC_CHANGE,
-        ERASURE,
-    ),
-    Fact::new(
-        &["CephFilesystem"],
-        "spec.dataPools.*.erasureCoded",
-        Impact::DataLoss,
-        EC_CHANGE,
-        ERASURE,
-    ),
+    crush_updates("spec.enableCrushUpdates"),
+    crush_updates("spec.*.enableCrushUpdates"),
+    crush_updates("spec.dataPools.*.enableCrushUpdates"),
     Fact::new(
         &["CephFilesystem", "CephObjectStore", "CephBlockPool"],
         "spec",
         Impact::Rebuild,
-        "Ceph moves data to match the new replica count and failure domains",
+        "Ceph moves data to match the new settings of the pool",
         POOLS,
     ),
     Fact::new(
-        &["hosts/*/lvm.sh", "hosts/*/disks.sh", "kubernetes/storage/disks-*"],
+        &["hosts/*/lvm*.sh", "hosts/*/disks*.sh", "hosts/*/osd-names.sh"],
+        "",
+        Impact::None,
+        "the script takes only empty disks; a change of the disks is reported separately",
+        "docs/operations.md",
+    ),
+    Fact::new(
+        &["kubernetes/storage/disks-*"],
         "",
         Impact::DataLoss,
         "local disks are repartitioned",

@@ -16,6 +16,7 @@ mod rails;
 mod script;
 mod services;
 mod stages;
+mod storage;
 mod tenants;
 mod upgrade;
 
@@ -265,7 +266,8 @@ impl<'a> Rollout<'a> {
         }
 
         // A sender must not use larger packets than its path carries.
-        let (before_hosts, after_hosts) = if self.lowers_mtu() && self.joining.is_empty() {
+        let has_same_hardware = self.joining.is_empty() && self.comparison.disks.is_empty();
+        let (before_hosts, after_hosts) = if self.lowers_mtu() && has_same_hardware {
             (self.infrastructure(), self.network())
         } else {
             (self.network(), self.infrastructure())
@@ -278,6 +280,7 @@ impl<'a> Rollout<'a> {
             self.prerequisites(),
             self.mirror(),
             self.start_maintenance(),
+            self.disks(),
             self.upgrade(),
             before_hosts,
             self.end_maintenance(),

@@ -76,7 +76,7 @@ impl<'a> Rollout<'a> {
         }
     }
 
-    fn has_maintenance(&self) -> bool {
+    pub(super) fn has_maintenance(&self) -> bool {
         self.after.hosts.iter().any(|host| host.maintenance)
     }
 
@@ -160,12 +160,14 @@ impl<'a> Rollout<'a> {
 
         let mut task = Task::new("Add-ons, labels, storage, queues and policies", &changes);
         if changes.is_empty() {
-            return task;
+            let actions = self.settle_ceph(&[]);
+            return Task { actions, ..Task::new("Ceph OSDs", &self.changes(&[Stage::Disks])) };
         }
         self.prepare_infrastructure(&mut task, &changes);
         self.detach_pods(&mut task, &changes);
         self.apply_infrastructure(&mut task, &changes);
         self.attach_pods(&mut task, &changes);
+        task.actions.extend(self.settle_ceph(&changes));
 
         // The ClusterPolicy is not ready while a driver pod is outdated. A late gateway can be
         // missing.

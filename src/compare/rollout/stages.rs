@@ -17,6 +17,8 @@ pub(super) enum Stage {
     Hosts,
     /// An AMD driver that the user installs on the hosts.
     HostDriver,
+    /// The number or the location of a storage's disks.
+    Disks,
     Operators,
     /// The objects in `kubernetes/`, except the workloads.
     Objects,
@@ -30,6 +32,9 @@ impl Stage {
     pub fn of(change: &Change) -> Option<Self> {
         if needs_no_action(change) {
             return None;
+        }
+        if change.is_refused {
+            return Some(Self::Manual);
         }
         if change.file == "plan.json" {
             return Self::of_setting(change);
@@ -61,6 +66,9 @@ impl Stage {
         // Later steps move etcd members and replicas.
         if name.starts_with(analyzer::HOSTS_OF) {
             return None;
+        }
+        if name.starts_with(analyzer::DISKS_OF) {
+            return Some(Self::Disks);
         }
         if name.starts_with(analyzer::DRIVER_OF) {
             return Some(Self::HostDriver);

@@ -1,0 +1,179 @@
+//! Compares the disks and the CRUSH locations of the hosts that stay in a storage.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::Deserialize;
+
+use super::impact::{Fact, creation, storage as facts};
+use super::plan::{Host, Storage};
+use super::scripts::DiskTask;
+use super::{Plan, Side};
+use crate::design::disks::DiskRole;
+
+/// The hosts that have equal disks in `plan.json`.
+#[derive(Debug, Deserialize)]
+pub(super) struct Group {
+    #[serde(flatten)]
+    pub disks: Disks,
+    pub hosts: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub(super) struct Disks {
+    pub name: String,
+    pub role: DiskRole,
+    bus: String,
+    bytes: f64,
+    pub count: usize,
+}
+
+impl Disks {
+    /// Whether the disk scripts take both for the same kind of disk, in the same role.
+    fn are_like(&self, other: &Self) -> bool {
+        self.role == other.role
+            && self.bus == other.bus
+            && (self.bytes - other.bytes).abs() <= 0.05 * other.bytes
+            && (self.role != DiskRole::Osds || self.name == other.name)
+    }
+}
+
+impl fmt::Display for Disks {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let role = match self.role {
+            DiskRole::Osds => format!("OSDs `{}`", self.name),
+            DiskRole::VolumeGroup => "a volume group".into(),
+            DiskRole::FileSystems => "file systems".into(),
+            DiskRole::StripedFileSystem => "a striped file system".into(),
+        };
+        write!(f, "{} × {:.0} GB {} as {role}", self.count, self.bytes / 1e9, self.bus)
+    }
+}
+
+/// Hosts whose disks change in the same way.
+#[derive(Debug)]
+pub(super) struct DiskChange {
+    pub storage: String,
+    pub hosts: Vec<String>,
+    pub old: Disks,
+    pub new: Disks,
+}
+
+impl DiskChange {
+    pub fn fact(&self) -> &'static Fact {
+        let grows = self.new.count > self.old.count;
+        match (self.old.role, self.old.are_like(&self.new)) {
+            (DiskRole::Osds, false) => &creation::OTHER_OSDS,
+            (DiskRole::Osds, true) if grows => facts::MORE_OSDS,
+            (DiskRole::Osds, true) => facts::FEWER_OSDS,
+            (DiskRole::VolumeGroup | DiskRole::FileSystems, true) if grows => {
+                facts::MORE_LOCAL_DISKS
+            }
+            _ => &creation::OTHER_LOCAL_DISKS,
+        }
+    }
+}
+
+pub(super) fn changes([old, new]: [&Side; 2], [before, after]: [&Plan; 2]) -> Vec<DiskChange> {
+    let mut changes: Vec<DiskChange> = Vec::new();
+    for storage in &after.storage {
+        let Some(deployed) = before.storage.iter().find(|own| own.name == storage.name) else {
+            continue;
+        };
+
+        // Without the disks in both plans, only the scripts can be compared.
+        let [old_disks, new_disks] = match deployed.disks.is_empty() || storage.disks.is_empty() {
+            true => [of_scripts(old, before, deployed), of_scripts(new, after, storage)],
+            false => [of_plan(deployed), of_plan(storage)],
+        };
+
+        for (host, new) in new_disks {
+            let Some(old) =
+                old_disks.get(host).filter(|old| old.count != new.count || !old.are_like(&new))
+            else {
+                continue;
+            };
+            let is_same = |own: &&mut DiskChange| {
+                own.storage == storage.name && own.old == *old && own.new == new
+            };
+            match changes.iter_mut().find(is_same) {
+                Some(change) => change.hosts.push(host.into()),
+                None => changes.push(DiskChange {
+                    storage: storage.name.clone(),
+                    hosts: vec![host.into()],
+                    old: old.clone(),
+                    new,
+                }),
+            }
+        }
+    }
+    changes
+}
+
+fn of_plan(storage: &Storage) -> BTreeMap<&str, Disks> {
+    let mut by_host = BTreeMap::new();
+    for group in &storage.disks {
+        by_host.extend(group.hosts.iter().map(|host| (host.as_str(), group.disks.clone())));
+    }
+    by_host
+}
+
+fn of_scripts<'a>(side: &Side, plan: &'a Plan, storage: &Storage) -> BTreeMap<&'a str, Disks> {
+    let mut by_host = BTreeMap::new();
+    for path in side.paths.iter().filter(|path| path.ends_with(".sh")) {
+        let ["hosts", pool, file] = Vec::from_iter(path.split('/'))[..] else { continue };
+        let Some(disks) = side.read(path).and_then(|text| of_script(storage, file, &text)) else {
+            continue;
+        };
+
+        let hosts = plan.hosts.iter().filter(|host| host.pool == pool);
+        by_host.extend(hosts.map(|host| (host.name.as_str(), disks.clone())));
+    }
+    by_host
+}
+
+/// Older scripts looked only for NVMe disks, whatever the design said, so the bus is left out.
+fn of_script(storage: &Storage, file: &str, text: &str) -> Option<Disks> {
+    let role = match (storage.kind.as_str(), file.split(['-', '.']).next()?) {
+        ("ceph", "osd") => DiskRole::Osds,
+        ("local_nvme", "lvm") => DiskRole::VolumeGroup,
+        ("local_nvme", "disks") => DiskRole::FileSystems,
+        _ => return None,
+    };
+    let task =
+        DiskTask::read(text).filter(|task| role == DiskRole::Osds || task.name == storage.name)?;
+    Some(Disks {
+        name: task.name.into(),
+        role: if task.is_striped { DiskRole::StripedFileSystem } else { role },
+        bus: "disks".into(),
+        bytes: task.smallest.parse::<f64>().ok()? / 0.95,
+        count: task.count.parse().ok()?,
+    })
+}
+
+/// A Ceph host whose zone or rack changes.
+pub(super) struct CrushMove<'a> {
+    pub host: &'a Host,
+    pub locations: [String; 2],
+}
+
+pub(super) fn crush_moves<'a>(before: &Plan, after: &'a Plan) -> Vec<CrushMove<'a>> {
+    let Some(ceph) = before.ceph().and(after.ceph()) else { return Vec::new() };
+    let members = of_plan(ceph);
+    let location = |host: &Host| {
+        let keys = ["topology.kubernetes.io/zone", "topology.rook.io/rack"];
+        Vec::from_iter(keys.into_iter().filter_map(|key| host.labels.get(key))).join("/")
+    };
+
+    let deployed =
+        before.hosts_with(crate::design::HostRole::Storage).map(|index| &before.hosts[index]);
+    let old = BTreeMap::from_iter(deployed.map(|host| (&host.name, location(host))));
+
+    let mut moves = Vec::new();
+    for host in after.hosts.iter().filter(|host| members.contains_key(&*host.name)) {
+        if let Some(old) = old.get(&host.name).filter(|old| **old != location(host)) {
+            moves.push(CrushMove { host, locations: [old.clone(), location(host)] });
+        }
+    }
+    moves
+}

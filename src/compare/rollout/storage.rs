@@ -1,0 +1,97 @@
+//! The steps for disks, and for the changes that Rook does not make by itself.
+
+use std::collections::BTreeSet;
+
+use super::super::disks::{DiskChange, crush_moves};
+use super::super::{Change, ChangeKind, Impact};
+use super::stages::Stage;
+use super::{Action, Rollout, Task, select};
+use crate::base::escape::shell_word;
+use crate::design::HostRole;
+use crate::design::disks::DiskRole;
+use crate::manifests::kinds;
+
+impl Rollout<'_> {
+    /// Changes the hardware, before the host scripts count the disks.
+    pub(super) fn disks(&self) -> Task {
+        let mut task = Task::new("Add or remove disks", &self.changes(&[Stage::Disks]));
+        for change in &self.comparison.disks {
+            if change.new.count > change.old.count {
+                let text =
+                    format!("add empty disks, so that each of these hosts has {}:", change.new);
+                task.ask_for(&text, change.hosts.clone());
+            } else if change.new.role == DiskRole::Osds {
+                remove_osds(&mut task, change);
+            }
+        }
+        task
+    }
+
+    /// The commands that follow the apply of `changes`.
+    pub(super) fn settle_ceph(&self, changes: &[&Change]) -> Vec<Action> {
+        if self.before.ceph().is_none() || self.after.ceph().is_none() {
+            return Vec::new();
+        }
+        let moved =
+            Vec::from_iter(crush_moves(self.before, self.after).into_iter().map(|own| own.host));
+
+        // Rook does nothing else while a monitor is Pending.
+        let mut actions = Vec::new();
+        if !moved.is_empty() || changes.iter().any(|change| moves_monitors(change)) {
+            actions.push(Action::operate("ceph-monitors", &[]));
+        }
+        if !moved.is_empty() {
+            actions.push(Action::operate("ceph-move", &moved));
+        }
+        actions.extend(self.await_osds());
+
+        let rebuilt = select(changes.to_vec(), |own| {
+            own.group == "ceph.rook.io" && own.impact == Impact::Rebuild
+        });
+        // Placement groups stay degraded while a host is off.
+        if !self.has_maintenance() && !(actions.is_empty() && rebuilt.is_empty()) {
+            actions.push(Action::operate("ceph-clean", &[]));
+        }
+        actions
+    }
+
+    /// Waits for the OSDs of new disks and new hosts.
+    fn await_osds(&self) -> Option<Action> {
+        let deployed = self.before.hosts_with(HostRole::Storage);
+        let mut settled = BTreeSet::from_iter(deployed.map(|index| &self.before.hosts[index].name));
+        for change in &self.comparison.disks {
+            if change.new.role == DiskRole::Osds && change.new.count > change.old.count {
+                settled.retain(|host| !change.hosts.contains(host));
+            }
+        }
+        settled
+            .extend(self.after.hosts.iter().filter(|host| host.maintenance).map(|host| &host.name));
+
+        let mut counts = String::new();
+        for group in &self.after.ceph()?.disks {
+            for host in group.hosts.iter().filter(|host| !settled.contains(host)) {
+                counts += &format!(" {}={}", shell_word(host), group.disks.count);
+            }
+        }
+        (!counts.is_empty()).then(|| Action::operate(&format!("ceph-osds{counts}"), &[]))
+    }
+}
+
+/// A disk is pulled before its OSD is purged, because Rook would otherwise adopt it again.
+fn remove_osds(task: &mut Task, DiskChange { hosts, old, new, .. }: &DiskChange) {
+    let names = Vec::from_iter((new.count..old.count).map(|index| format!("{}-{index}", old.name)));
+    let words = Vec::from_iter(names.iter().map(|name| shell_word(name))).join(" ");
+
+    for host in hosts.iter().map(|host| shell_word(host)) {
+        task.actions.push(Action::operate(&format!("ceph-evacuate-disks {host} {words}"), &[]));
+        let paths = names.iter().map(|name| format!("/dev/disk/by-aic/{name}"));
+        task.ask_for(&format!("pull these disks out of {host}:"), paths);
+        task.actions.push(Action::operate(&format!("ceph-purge-disks {host}"), &[]));
+    }
+}
+
+fn moves_monitors(change: &Change) -> bool {
+    let ChangeKind::Fields { fields, .. } = &change.what else { return false };
+    change.is(kinds::CEPH_CLUSTER)
+        && fields.iter().any(|field| field.path.starts_with("spec.placement.mon"))
+}
