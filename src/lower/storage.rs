@@ -13,8 +13,7 @@ use crate::design::{
 use crate::topology::graph::{Limit, Path};
 use crate::topology::path::{Step, narrowest};
 use crate::topology::storage::{
-    Figures, domains, efficiencies, figures, planned_figures, recoverable, usable_share,
-    without_largest,
+    Figures, domains, efficiencies, figures, planned_figures, restorable, usable_share,
 };
 
 /// Adds `storage/plan.md` to the bundle.
@@ -91,7 +90,7 @@ fn section(c: &Compilation, storage: &Storage, out: &mut String) {
     }
 }
 
-/// Reports whether Ceph, filled to `fill`, can recover from the loss of its largest host or rack.
+/// Reports whether each part of a Ceph cluster can recover from the loss of a host or a rack.
 fn heal_rows(d: &Design, storage: &Storage, raw: Option<Rational>, out: &mut String) {
     let (Some(raw), Some(ceph)) = (raw.filter(|r| *r > Rational::from_integer(0)), storage.ceph())
     else {
@@ -101,32 +100,38 @@ fn heal_rows(d: &Design, storage: &Storage, raw: Option<Rational>, out: &mut Str
     let share = percent(ceph.fill.value, 1);
     let _ =
         writeln!(out, "| filled to {share} % (fill) | raw × {share} % | {} |", bytes(Some(filled)));
-    for domain in [FailureDomain::Host, FailureDomain::Rack] {
-        let domains = domains(d, storage, domain);
-        if domains.len() > 1 {
-            out.push_str(&heal_row(storage, domain, &domains, raw, filled));
+    for part in &ceph.parts {
+        for lost in [FailureDomain::Host, FailureDomain::Rack, FailureDomain::Zone] {
+            let has_racks = ceph.hosts.iter().any(|host| d.hosts[*host].rack.is_some());
+            let applies = lost == FailureDomain::Host
+                || lost == part.failure_domain
+                || lost == FailureDomain::Rack && has_racks;
+            if applies {
+                out.push_str(&heal_row(d, storage, part, lost, raw));
+            }
         }
     }
 }
 
 fn heal_row(
+    d: &Design,
     storage: &Storage,
-    domain: FailureDomain,
-    domains: &[Rational],
+    part: &StoragePart,
+    lost: FailureDomain,
     raw: Rational,
-    filled: Rational,
 ) -> String {
-    let (largest, left) = (without_largest(domains).0, recoverable(storage, domains, 1));
-    let verdict = if left >= filled {
-        "recovers automatically".to_owned()
-    } else {
-        format!("recovers automatically only if less than {} % full", percent(left / raw, 1))
+    let cells = match restorable(d, storage, part, lost) {
+        Some(limit) => format!(
+            "the rest × Ceph's backfill ratio / imbalance | {}: can recover if at most {} % full",
+            bytes(Some(limit)),
+            percent(limit / raw, 1)
+        ),
+        None => format!(
+            "too few {}s remain, or several fail at once | no recovery is promised",
+            part.failure_domain
+        ),
     };
-    format!(
-        "| one {domain} lost | (raw − {}) × Ceph's backfill ratio | {}: {verdict} |\n",
-        bytes(Some(largest)),
-        bytes(Some(left))
-    )
+    format!("| {}: one {lost} lost | {cells} |\n", part.name)
 }
 
 /// Reports the maximum capacity and the failure domains of one part of a Ceph cluster.

@@ -269,7 +269,17 @@ impl PlanAttributes {
 
     fn storage(&self, id: StorageId, name: &str) -> Option<Attribute> {
         let storage = self.design.storages.get(id)?;
-        let figures = storage::planned_figures(&self.design, &self.topology, storage);
+        let mut figures = storage::planned_figures(&self.design, &self.topology, storage);
+
+        // The assertions of a deployed design must keep their verdicts.
+        if !self.design.lock.has(crate::design::Defaults::PLANNED_CEPH) {
+            for (usable, part) in figures.parts.iter_mut().zip(storage.parts()) {
+                let share = storage::share_without_margin(&self.design, storage, part);
+                *usable = figures.raw? * share / storage::factor(part);
+            }
+            figures.usable = figures.parts.first().copied().or(figures.usable);
+        }
+
         match name {
             "raw" => quantity(figures.raw?, Dimension::Bytes),
             "usable" => quantity(figures.usable?, Dimension::Bytes),

@@ -1,5 +1,9 @@
 //! Computes storage capacity and throughput from disks and network ports.
 
+mod imbalance;
+
+use std::collections::{BTreeMap, BTreeSet};
+
 use num_traits::Zero as _;
 
 use super::racks::zone_of;
@@ -52,7 +56,7 @@ pub struct Figures {
 
 /// Returns the raw bytes in each Ceph failure domain.
 pub fn domains(design: &Design, storage: &Storage, domain: FailureDomain) -> Vec<Rational> {
-    let mut out: std::collections::BTreeMap<String, Rational> = std::collections::BTreeMap::new();
+    let mut out: BTreeMap<String, Rational> = BTreeMap::new();
     for host in storage.hosts() {
         let key = domain_of(design, &design.hosts[*host], domain);
         *out.entry(key).or_insert_with(Rational::zero) += host_bytes(design, storage, *host);
@@ -83,7 +87,7 @@ pub(crate) fn rack_spans_zones(design: &Design, ceph: &Ceph, host: HostId) -> bo
 /// The domain that has at most one monitor: the rack if there are enough racks.
 pub(crate) fn monitor_domain(design: &Design, ceph: &Ceph) -> FailureDomain {
     let racks = ceph.hosts.iter().filter_map(|host| design.hosts[*host].rack);
-    let racks = std::collections::BTreeSet::from_iter(racks).len();
+    let racks = BTreeSet::from_iter(racks).len();
     let is_split = ceph.hosts.iter().any(|host| rack_spans_zones(design, ceph, *host));
     if racks as i64 >= ceph.monitors && !is_split {
         FailureDomain::Rack
@@ -120,7 +124,7 @@ fn placeable(domains: &[Rational], width: i64) -> Rational {
 }
 
 /// The raw bytes that Ceph can restore after it has lost the largest domain.
-pub(crate) fn recoverable(storage: &Storage, domains: &[Rational], width: i64) -> Rational {
+fn recoverable(storage: &Storage, domains: &[Rational], width: i64) -> Rational {
     let Some(ceph) = storage.ceph() else { return without_largest(domains).1 };
     let mut left = domains.to_vec();
     left.sort_unstable();
@@ -128,9 +132,76 @@ pub(crate) fn recoverable(storage: &Storage, domains: &[Rational], width: i64) -
     placeable(&left, width) * backfill_ratio(ceph)
 }
 
-/// Returns the fraction of raw capacity that can be filled. This is `fill`, reduced if needed so
-/// that Ceph can recover from losing the largest failure domain.
+/// The raw bytes of a part that Ceph can restore after it has lost any one host, rack or zone.
+/// `None` if too few failure domains are left, or if such a loss can take several replicas.
+pub(crate) fn restorable(
+    design: &Design,
+    storage: &Storage,
+    part: &StoragePart,
+    lost: FailureDomain,
+) -> Option<Rational> {
+    let ceph = storage.ceph()?;
+
+    // The bytes of each failure domain, by the unit of hardware that can be lost.
+    let mut units: BTreeMap<String, BTreeMap<String, Rational>> = BTreeMap::new();
+    let mut domain_of_unit = BTreeMap::new();
+    for id in &ceph.hosts {
+        let [domain, unit] =
+            [part.failure_domain, lost].map(|own| domain_of(design, &design.hosts[*id], own));
+        if *domain_of_unit.entry(unit.clone()).or_insert_with(|| domain.clone()) != domain {
+            return None;
+        }
+        *units.entry(domain).or_default().entry(unit).or_default() +=
+            host_bytes(design, storage, *id);
+    }
+
+    let sizes = Vec::from_iter(units.values().map(|own| total(own.values().copied())));
+    let spread = imbalance::disk_spread(design, storage);
+    let mut tried = BTreeSet::new();
+    let mut worst = total(sizes.iter().copied());
+    for (index, own) in units.values().enumerate() {
+        let largest = *own.values().max()?;
+        if !tried.insert((sizes[index], largest)) {
+            continue;
+        }
+
+        let mut left = sizes.clone();
+        left[index] -= largest;
+        left.retain(|size| !size.is_zero());
+        if (left.len() as i64) < part.width() {
+            return None;
+        }
+        let mut excess = imbalance::after_loss(&left, largest, part.width(), spread);
+        if part.erasure.is_some() && own.len() > 1 {
+            excess = excess.max(imbalance::within_domain(&sizes, index, largest, part.width()));
+        }
+        worst = worst.min(placeable(&left, part.width()) / excess);
+    }
+    Some(worst * backfill_ratio(ceph))
+}
+
+/// Returns the fraction of raw capacity that can be filled. This is `fill`, reduced so that no disk
+/// exceeds the backfill ratio, also after Ceph has recovered from a lost host or failure domain.
 pub fn usable_share(design: &Design, storage: &Storage, part: &StoragePart) -> Rational {
+    let domains = domains(design, storage, part.failure_domain);
+    let raw: Rational = total(domains.iter().copied());
+    let Some(ceph) = storage.ceph().filter(|_| !raw.is_zero()) else {
+        return share_without_margin(design, storage, part);
+    };
+
+    let level = ceph.fill.value.min(backfill_ratio(ceph) / imbalance::intact(&domains));
+    let intact = placeable(&domains, part.width()) * level;
+    let losses = [FailureDomain::Host, part.failure_domain];
+    let limits = losses.into_iter().filter_map(|lost| restorable(design, storage, part, lost));
+    (limits.fold(intact, Rational::min) / raw * 10_000).floor() / 10_000
+}
+
+/// The share that version 0.5 allowed. Designs that stay within it keep building.
+pub(crate) fn share_without_margin(
+    design: &Design,
+    storage: &Storage,
+    part: &StoragePart,
+) -> Rational {
     let domains = domains(design, storage, part.failure_domain);
     let fill = storage.ceph().map_or(Rational::from_integer(1), |ceph| ceph.fill.value);
     let raw: Rational = total(domains.iter().copied());
@@ -318,7 +389,7 @@ fn bottleneck(disks: Rational, ports: Option<Rational>) -> Rational {
 }
 
 /// Returns the raw bytes used per stored byte.
-pub(super) fn factor(part: &StoragePart) -> Rational {
+pub(crate) fn factor(part: &StoragePart) -> Rational {
     let (numerator, denominator) = part.factor();
     Rational::new(numerator, denominator)
 }

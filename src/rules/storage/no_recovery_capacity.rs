@@ -1,7 +1,7 @@
 use crate::base::quantity::total;
 use crate::base::{Diagnostic, Rational, Severity};
 use crate::design::{Storage, StorageId, StoragePart};
-use crate::topology::storage::{domains, recoverable, without_largest};
+use crate::topology::storage::{domains, restorable, without_largest};
 
 use super::{decimal_bytes, redundancy_span};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
@@ -32,7 +32,8 @@ fn calculate_storage(
 ) -> impl Iterator<Item = Calculation> {
     storage.parts().iter().enumerate().map(move |(n, part)| {
         let domains = domains(cx.design, storage, part.failure_domain);
-        Spread { storage, part, domains }.calculation(stored(cx, id, n, part))
+        let restorable = restorable(cx.design, storage, part, part.failure_domain);
+        Spread { storage, part, domains, restorable }.calculation(stored(cx, id, n, part))
     })
 }
 
@@ -50,6 +51,7 @@ struct Spread<'a> {
     storage: &'a Storage,
     part: &'a StoragePart,
     domains: Vec<Rational>,
+    restorable: Option<Rational>,
 }
 
 impl Spread<'_> {
@@ -79,7 +81,9 @@ impl Spread<'_> {
 
     fn without_largest(&self, stored: Rational) -> String {
         let largest = without_largest(&self.domains).0;
-        let left = recoverable(self.storage, &self.domains, self.part.width());
+        let Some(left) = self.restorable else {
+            return "if a failure domain fails, too few remain for recovery".into();
+        };
         format!(
             "if the largest failure domain ({}) fails, {} remains and the declared volumes need {}",
             decimal_bytes(largest),

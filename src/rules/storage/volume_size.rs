@@ -1,9 +1,11 @@
 use super::decimal_bytes;
 use crate::base::quantity::{decimal, to_f64, total};
 use crate::base::{Diagnostic, Quantity, Rational, Report, Severity};
-use crate::design::{Storage, StorageId, Volume};
+use crate::design::{Storage, StorageId, StorageWord, Volume};
 use crate::rules::{Check::Plain, Context, Need, OnManifests::*, Rule};
-use crate::topology::storage::{Figures, domains, figures, usable_share, without_largest};
+use crate::topology::storage::{
+    Figures, domains, figures, share_without_margin, usable_share, without_largest,
+};
 
 pub static RULE: Rule = Rule {
     code: "AIC1203",
@@ -106,7 +108,10 @@ fn check_shared(
     let (raw, share) = (capacity.raw?, share(cx, storage, volumes, capacity));
     let taken = total(volumes.iter().map(|volume| raw_size(storage, volume)));
     if taken <= raw * share {
-        return None;
+        return copied_snapshots(storage, volumes, raw);
+    }
+    if limit_without_margin(cx, storage, volumes, raw).is_some_and(|limit| taken <= limit) {
+        return Some(too_full(storage, volumes, taken, raw, share).since("0.6.0"));
     }
 
     let is_new = released_limit(cx, storage, raw).is_some_and(|limit| taken <= limit);
@@ -114,6 +119,47 @@ fn check_shared(
         since: is_new.then_some("0.5.0"),
         ..too_full(storage, volumes, taken, raw, share)
     })
+}
+
+/// The NFS driver stores each snapshot as an archive of the whole volume, on the same export.
+fn copied_snapshots(
+    storage: &Storage,
+    volumes: &[&Volume],
+    capacity: Rational,
+) -> Option<Diagnostic> {
+    let copies = |volume: &Volume| i128::from(volume.snapshots.map_or(0, |(_, keep)| keep));
+    let needed = total(volumes.iter().map(|volume| volume.size.value * (1 + copies(volume))));
+    if storage.word() != StorageWord::Nfs || needed <= capacity {
+        return None;
+    }
+
+    let volume = volumes.iter().max_by_key(|volume| volume.size.value * copies(volume))?;
+    let message = format!(
+        "with {} full copies of volume `{}`, storage `{}` needs up to {}, but has {}",
+        copies(volume),
+        volume.name,
+        storage.name,
+        decimal_bytes(needed),
+        decimal_bytes(capacity)
+    );
+    Some(
+        RULE.diagnostic_since("0.6.0", volume.at.field("snapshots.keep"), message)
+            .with_severity(Severity::Warning)
+            .why("the NFS driver stores each snapshot as a compressed archive of all files")
+            .help("keep fewer snapshots, or use the file server's own snapshots"),
+    )
+}
+
+/// The limit of version 0.5.0, which left no room for imbalance.
+fn limit_without_margin(
+    cx: &Context,
+    storage: &Storage,
+    volumes: &[&Volume],
+    raw: Rational,
+) -> Option<Rational> {
+    let share = |part| share_without_margin(cx.design, storage, part);
+    let used = volumes.iter().filter_map(|volume| storage.parts().get(volume.part?));
+    Some(raw * used.map(share).min().or(storage.parts().first().map(share))?)
 }
 
 /// The limit of version 0.4.0, which ignored the backfill ratio and unequal failure domains.
@@ -154,8 +200,7 @@ fn at_volumes(diagnostic: Diagnostic, volumes: &[&Volume]) -> Diagnostic {
 /// Explains how the fill limit is calculated.
 fn fillable(raw: Rational, share: Rational) -> String {
     format!(
-        "{} raw × {} % = {} available; the rest is reserved for recovery if a failure domain is \
-        lost",
+        "{} raw × {} % = {} available; the rest is reserved for imbalance and recovery",
         decimal_bytes(raw),
         decimal(share * Rational::from_integer(100), 1),
         decimal_bytes(raw * share)

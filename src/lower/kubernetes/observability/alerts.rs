@@ -1,5 +1,6 @@
 //! Generates alert rules with thresholds derived from the design.
 
+mod ceph;
 mod faults;
 
 use std::collections::BTreeSet;
@@ -8,11 +9,10 @@ use super::super::super::kinds::monitoring::{PrometheusRule, PrometheusRuleSpec,
 use super::super::super::kinds::string_map;
 use super::super::super::object::Document;
 use super::super::Input;
-use crate::base::quantity::to_f64;
 use crate::design::Scheduler;
 use crate::design::{
-    Backup, Ceph, ControlPlane, Design, DeviceKind, Distribution, Existing, FabricId, GpuVendor,
-    HostId, Pool, PortRef, Rdma, Storage, Workload,
+    Backup, ControlPlane, Design, DeviceKind, Distribution, Existing, FabricId, GpuVendor, HostId,
+    Pool, PortRef, Rdma, Storage, Workload,
 };
 use crate::nodes::resources;
 
@@ -72,28 +72,11 @@ fn queue_alerts(d: &Design) -> Vec<Rule> {
     )]
 }
 
-/// Alerts for Ceph usage above the planned limit and for nearly full checkpoint volumes.
+/// Alerts for Ceph and for nearly full checkpoint volumes.
 fn storage_alerts(d: &Design) -> Vec<Rule> {
-    let clusters = d.storages.iter().filter_map(|storage| Some((storage, storage.ceph()?)));
-    let mut rules: Vec<Rule> = clusters.map(|(storage, ceph)| fill(storage, ceph)).collect();
+    let mut rules = Vec::from_iter(d.storages.iter().flat_map(|storage| ceph::alerts(d, storage)));
     rules.extend(d.workloads.iter().filter_map(|workload| checkpoints(d, workload)));
     rules
-}
-
-fn fill(storage: &Storage, ceph: &Ceph) -> Rule {
-    let fill = to_f64(ceph.fill.value);
-    alert(
-        format!("{}Fill", title(&storage.name)),
-        format!("ceph_cluster_total_used_bytes / ceph_cluster_total_bytes > {fill}"),
-        "10m",
-        "critical",
-        format!(
-            "Storage `{}` is more than {:.0}% full, which exceeds the limit in the design.",
-            storage.name,
-            fill * 100.0
-        ),
-        &storage.at.source,
-    )
 }
 
 fn checkpoints(d: &Design, workload: &Workload) -> Option<Rule> {

@@ -166,8 +166,7 @@ impl Cluster<'_> {
         self.explain_placement(cluster)
             .because(
                 "/spec/storage/nearFullRatio",
-                "Derived from `fill`. Above this ratio, Ceph warns and cannot recover from the \
-                loss of the largest failure domain.",
+                "Derived from `fill`. Above this ratio, Ceph warns that a disk is nearly full.",
             )
             .because(
                 "/spec/removeOSDsIfOutAndSafeToRemove",
@@ -206,8 +205,7 @@ impl Cluster<'_> {
             security: client_keys(),
             health_check: muted_key_warnings(),
             csi: json!({ "cephfs": { "kernelMountOptions": "ms_mode=prefer-crc" } }),
-            // Source: docs.ceph.com, "mClock Config Reference".
-            ceph_config: map_of([("osd", string_map([("osd_mclock_profile", "high_client_ops")]))]),
+            ceph_config: self.config(),
             dashboard: Dashboard { enabled: true, ssl: true },
             monitoring: Monitoring { enabled: self.input.design().cluster.observability },
             crash_collector: CrashCollector { days_to_retain: 30 },
@@ -216,6 +214,26 @@ impl Cluster<'_> {
             remove_osds_if_out_and_safe_to_remove: false,
             ..self.daemons()
         }
+    }
+
+    fn config(&self) -> BTreeMap<&'static str, StringMap> {
+        // Source: docs.ceph.com, "mClock Config Reference".
+        let mut config = map_of([("osd", string_map([("osd_mclock_profile", "high_client_ops")]))]);
+        if self.input.design().lock.has(Defaults::PLANNED_CEPH) {
+            // The reported capacity assumes disks that are filled this evenly.
+            config.insert("mgr", string_map([("mgr/balancer/upmap_max_deviation", "1")]));
+        }
+        config
+    }
+
+    /// The pool that holds the data of a part. `bulk` gives it placement groups on all disks at
+    /// once.
+    fn data_pool(&self, part: &StoragePart) -> Pool {
+        let mut data = pool(part);
+        if self.input.design().lock.has(Defaults::PLANNED_CEPH) {
+            data.parameters.insert("bulk".into(), "true".into());
+        }
+        data
     }
 
     fn network(&self) -> Network {
@@ -300,7 +318,7 @@ impl Cluster<'_> {
 
     /// RBD cannot keep the headers of its images in an erasure-coded pool.
     fn block_pools(&self, part: &StoragePart) -> Vec<Document> {
-        let data = CephBlockPool { spec: pool(part), ..Default::default() };
+        let data = CephBlockPool { spec: self.data_pool(part), ..Default::default() };
         let mut pools = vec![self.part_document(part, data)];
 
         if part.erasure.is_some() {
@@ -324,7 +342,7 @@ impl Cluster<'_> {
     fn store_spec(&self, part: &StoragePart) -> CephObjectStoreSpec {
         CephObjectStoreSpec {
             metadata_pool: replicated(part),
-            data_pool: pool(part),
+            data_pool: self.data_pool(part),
             preserve_pools_on_delete: true,
             gateway: self.gateway(),
         }
@@ -359,10 +377,10 @@ impl Cluster<'_> {
     }
 
     fn filesystem_spec(&self, part: &StoragePart) -> CephFilesystemSpec {
-        let mut data_pools = vec![Pool { name: Some("data0"), ..replicated(part) }];
-        if part.erasure.is_some() {
-            data_pools.push(Pool { name: Some("data1"), ..pool(part) });
-        }
+        let pools =
+            part.erasure.map(|_| replicated(part)).into_iter().chain([self.data_pool(part)]);
+        let named = ["data0", "data1"].into_iter().zip(pools);
+        let data_pools = named.map(|(name, pool)| Pool { name: Some(name), ..pool }).collect();
         CephFilesystemSpec {
             metadata_pool: replicated(part),
             data_pools,
