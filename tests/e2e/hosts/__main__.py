@@ -5,6 +5,7 @@ import runpy
 import sys
 
 import clusters
+import infiniband
 import lab
 import operations
 import states
@@ -12,7 +13,7 @@ import traffic
 
 from runner import main
 
-TESTS = {**clusters.TESTS, **states.TESTS, **operations.TESTS, **traffic.TESTS}
+TESTS = {**clusters.TESTS, **states.TESTS, **infiniband.TESTS, **operations.TESTS, **traffic.TESTS}
 
 if __name__ == "__main__":
     if "AIC_SCRIPT" in os.environ:

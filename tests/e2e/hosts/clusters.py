@@ -52,6 +52,9 @@ def api_answers():
 
 def install_template(name):
     hosts = template(name)
+    for host in hosts:
+        host.enter_rail_macs()
+
     run = play("site.yml").says(f"Ready nodes: {len(hosts)}.", "Next:", "export KUBECONFIG=")
     if name == "inference":
         run.says("The installation is not finished", "kubectl create secret tls house-ca -n cert-manager")

@@ -66,6 +66,7 @@ class Host:
         self.name, self.address, self.hardware, self.os_name = name, address, hardware, os_name
         self.initial, self.disk = f"10.99.0.{number}", Path("/run/hosts", name)
         self.macs = [f"52:54:00:00:{number:02x}:{port:02x}" for port in range(max(ports, 1))]
+        self.infiniband_rails = [rail["interface"] for rail in hardware.get("rails", []) if rail["infiniband"]]
 
     def install(self):
         """Installs the operating system on a root file system of 100 GiB, and starts it."""
@@ -93,6 +94,7 @@ class Host:
             f'ID={name}\nVERSION_ID="{version.replace("_", ".")}"\nPRETTY_NAME={self.os_name}\n',
         )
         self.add_hardware()
+        self.add_infiniband()
         mirror.lease(self.macs[0], self.initial)
         self.on()
 
@@ -136,6 +138,27 @@ class Host:
                     "dev": f"259:{index}",
                 }.items():
                     self.sys(f"block/{disks['name']}{index}/{name}", value)
+
+    def rail_mac(self, index: int) -> str:
+        return f"00:00:00:00:fe:80:00:00:00:00:00:00:{self.macs[0]}:ab:{index:02x}"
+
+    def add_infiniband(self) -> None:
+        """The RDMA devices of a host that has not loaded ib_ipoib."""
+        for index in range(len(self.infiniband_rails)):
+            device = f"bus/pci/devices/0000:b0:{index:02x}.0"
+            for name, value in {"vendor": "0x15b3", "device": "0x1021", "class": "0x020700"}.items():
+                self.sys(f"{device}/{name}", value)
+
+            gid = bytes.fromhex(self.rail_mac(index).replace(":", ""))[4:].hex(":", 2)
+            for name, value in {"link_layer": "InfiniBand", "phys_state": "5: LinkUp", "gids/0": gid}.items():
+                self.sys(f"{device}/infiniband/mlx5_{index}/ports/1/{name}", value)
+
+    def enter_rail_macs(self) -> None:
+        """Fills in nics.csv with the addresses that preflight lists, as a user does."""
+        table = Path("build/hosts/nics.csv")
+        for index, name in enumerate(self.infiniband_rails):
+            row = f"\n{self.name},{name},"
+            table.write_text(table.read_text().replace(f"{row},", f"{row}{self.rail_mac(index)},"))
 
     def on(self):
         (self.disk / "power").touch()
@@ -189,7 +212,8 @@ def start():
                 rf"# host: {name};.*?(\n---\n|\Z)", Path(f"build/hosts/{pool}/netplan.yaml").read_text(), re.DOTALL
             )
             network = load(text[0])[0]["network"]
-            hosts[name] = Host(name, address, plan["hardware"][pool][system], len(network["ethernets"]), plan["os"])
+            ports = sum("infiniband-mode" not in port for port in network["ethernets"].values())
+            hosts[name] = Host(name, address, plan["hardware"][pool][system], ports, plan["os"])
             for port in [port for kind in ("ethernets", "bonds") for port in network.get(kind, {}).values()]:
                 for subnet in [ipaddress.ip_interface(own).network for own in port.get("addresses", [])]:
                     mirror.add_address(f"{subnet[1]}/{subnet.prefixlen}")

@@ -1,5 +1,6 @@
 """Hosts that are not as the design expects. Preflight stops and names the remedy, or the playbook fixes the host."""
 
+import re
 import shutil
 from pathlib import Path
 
@@ -137,6 +138,19 @@ def site():
     edit("cidr = 10.10.0.0/24,", "cidr = 10.10.0.0/24, gateway = 10.10.0.254,")
     edit("gateway office", 'storage files : nfs { server = "10.10.0.7:/export", capacity = 1TB }\ngateway office')
     stops("the gateway 10.10.0.254 does not answer", "no name server of 10.10.0.53", "server of storage `files`")
+
+
+def vip_interfaces() -> None:
+    """Each control plane host needs only its own interface for the API server's address."""
+    three(
+        ("host ws[3]", "host cp : server_1u\nhost ws[3]"),
+        ("hosts = ws, endpoint", "hosts = [cp, ws[0], ws[1]], endpoint"),
+        ("host ws[3]", "host ws[2]"),
+    )
+
+    run = play("preflight.yml", fails=True, aic_manage_network=False)
+    needed = set(re.findall(r"([\w-]+): nics: \S+ names the interface (\w+)", run.text))
+    assert needed == {("cp", "lanp0"), ("ws-0", "lan"), ("ws-1", "lan")}, run.text[-3000:]
 
 
 def other_rules():
@@ -291,6 +305,7 @@ TESTS = {
         renumbering,
         connections,
         site,
+        vip_interfaces,
         other_rules,
         earlier_settings,
         firewalld,

@@ -50,15 +50,22 @@ HOST = [
 
 OLD_NETWORK = """put /etc/resolv.conf 'nameserver 192.0.2.1\\nsearch office.test'; put /proc/sys/kernel/random/boot_id one
 put /etc/apt/sources.list 'deb http://mirror.test/ stable'; put /var/lib/aic/pending/network
+"""
+IPOIB = "00:00:10:49:fe:80:00:00:00:00:00:00:52:54:00:03:00:00:00:01"
+NETPLAN = f"""{OLD_NETWORK}provide netplan; put /etc/netplan/50-old.yaml 'network: {{ethernets: {{}}}}'
+put /etc/aic/network.yaml 'network:\\n  ethernets:\\n    rail0: {{match: {{macaddress: "{IPOIB}"}}, set-name: rail0}}'
+"""
+NMSTATE = f"""{OLD_NETWORK}provide nmstatectl
 put /etc/aic/network.yaml 'interfaces:\\n- name: lan\\n  mac-address: "52:54:00:00:00:01"'
 """
-NETPLAN = OLD_NETWORK + "provide netplan; put /etc/netplan/50-old.yaml 'network: {ethernets: {}}'\n"
 REBOOTED = (
     NETPLAN + "PATH=/shims:/usr/local/bin /opt/aic/bin/aic-network install; put /proc/sys/kernel/random/boot_id two"
 )
 NETWORK = [
     Scenario("aic-host network", NETPLAN),
-    Scenario("aic-network install", OLD_NETWORK + "provide nmstatectl"),
+    # The design no longer has InfiniBand ports.
+    Scenario("aic-network install", NMSTATE + "put /etc/udev/rules.d/70-aic-infiniband.rules"),
+    Scenario("aic-network install", NMSTATE + f"echo '- name: rail0\n  mac-address: {IPOIB}' >>/etc/aic/network.yaml"),
     *[Scenario(command, REBOOTED) for command in ("aic-host confirm-network", "aic-network confirm")],
     *[Scenario(command, REBOOTED) for command in ("aic-host restore-network", "aic-network restore")],
 ]

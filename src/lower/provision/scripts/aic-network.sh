@@ -9,6 +9,7 @@ state=/var/lib/aic
 backup=$state/network-backup
 planned=/etc/aic/network.yaml
 resolver=/etc/systemd/resolved.conf.d/90-aic.conf
+infiniband_rules=/etc/udev/rules.d/70-aic-infiniband.rules
 
 fail() {
   echo "aic-network: $*" >&2
@@ -25,7 +26,8 @@ contents() {
 }
 
 paths() {
-  for path in /etc/netplan /etc/nmstate /etc/NetworkManager/system-connections $resolver /etc/systemd/network/10-aic-*.link; do
+  for path in /etc/netplan /etc/nmstate /etc/NetworkManager/system-connections $resolver \
+    /etc/systemd/network/10-aic-*.link $infiniband_rules; do
     [ ! -e "$path" ] || echo "${path#/}"
   done
 }
@@ -85,6 +87,44 @@ if kept != network:
 END
 }
 
+# name_infiniband 'NAME=ADDRESS...': names each port by its GUID, the last 8 bytes of its address.
+# The first 12 bytes can change at a boot, and a systemd .link file would compare all 20.
+name_infiniband() {
+  if [ -z "$1" ]; then
+    rm -f $infiniband_rules
+    return
+  fi
+
+  # A child interface has its parent's GUID, and its iflink is the parent's index.
+  # shellcheck disable=SC2016 # udev expands the attributes.
+  is_physical='TEST!="device/physfn", PROGRAM=="/usr/bin/test $attr{ifindex} = $attr{iflink}"'
+  mkdir -p ${infiniband_rules%/*}
+  for port in $1; do
+    guid=${port#*=??:??:??:??:??:??:??:??:??:??:??:??:}
+    printf 'ACTION=="add", SUBSYSTEM=="net", ATTR{type}=="32", ATTR{address}=="?*:%s", %s, NAME="%s"\n' \
+      "$guid" "$is_physical" "${port%=*}"
+  done >$infiniband_rules
+}
+
+# Makes a netplan file select its InfiniBand ports by name, and prints them as NAME=ADDRESS.
+unmatch_netplan() {
+  python3 - "$1" <<'END'
+import sys, yaml
+path = sys.argv[1]
+with open(path) as file:
+    document = yaml.safe_load(file)
+
+links = document["network"].get("ethernets", {}).values()
+ports = [link for link in links if str(link.get("match", {}).get("macaddress")).count(":") == 19]
+for port in ports:
+    print(port.pop("set-name") + "=" + port.pop("match")["macaddress"].lower())
+
+if ports:
+    with open(path, "w") as file:
+        yaml.safe_dump(document, file)
+END
+}
+
 install_netplan() {
   for file in /etc/netplan/*.yaml; do
     case " 10-aic.yaml ${AIC_KEEP_NETPLAN_FILES:-} " in
@@ -92,7 +132,11 @@ install_netplan() {
       *) [ ! -e "$file" ] || disable_wired "$file" ;;
     esac
   done
+
   install -m 600 $planned /etc/netplan/10-aic.yaml
+  ports=$(unmatch_netplan /etc/netplan/10-aic.yaml)
+  name_infiniband "$ports"
+
   rm -f $resolver
   if [ -n "$servers" ]; then
     mkdir -p ${resolver%/*}
@@ -112,8 +156,30 @@ install_netplan() {
 
 quoted() { echo "$1" | sed -E 's/[^ ]+/"&"/g; s/ /, /g'; }
 
+# nmstate_ports BYTES: prints NAME=ADDRESS for each port whose MAC address has that length.
+nmstate_ports() {
+  awk -v bytes="$1" '
+    function flush() { if (split(mac, parts, ":") == bytes) print name "=" tolower(mac); mac = "" }
+    /^[^ ]/ { flush() }
+    { gsub(/["\047]/, ""); sub(/^- /, "  ") }
+    /^  name: / { name = $2 }
+    /^  mac-address: / { mac = $2 }
+    END { flush() }' $planned
+}
+
+# Prints the nmstate file so that it selects its InfiniBand ports by name. The first pass finds them.
+unmatch_nmstate() {
+  awk '
+    FNR == 1 { entry = 0 }
+    /^[^ ]/ { entry++ }
+    NR == FNR { if (/^[- ] mac-address: / && split($NF, parts, ":") == 20) infiniband[entry] = 1; next }
+    infiniband[entry] && /^[- ] (identifier|mac-address): / { if (/^-/) print "-"; next }
+    { print }' $planned $planned
+}
+
 install_nmstate() {
-  install -D -m 600 $planned /etc/nmstate/10-aic.yml
+  install -D -m 600 /dev/null /etc/nmstate/10-aic.yml
+  unmatch_nmstate >/etc/nmstate/10-aic.yml
   if [ -n "$servers" ]; then
     servers=$(quoted "$servers")
     domains=$(quoted "$domains")
@@ -121,13 +187,10 @@ install_nmstate() {
   fi
 
   # nmstate finds a port by its MAC address, but does not rename it.
-  ports=$(awk '
-    function flush() { if (mac) print name "=" tolower(mac); mac = "" }
-    /^[^ ]/ { flush() }
-    { gsub(/["\047]/, ""); sub(/^- /, "  ") }
-    /^  name: / { name = $2 }
-    /^  mac-address: / { mac = $2 }
-    END { flush() }' $planned)
+  ports=$(nmstate_ports 20)
+  name_infiniband "$ports"
+
+  ports=$(nmstate_ports 6)
   mkdir -p /etc/systemd/network
   rm -f /etc/systemd/network/10-aic-*.link
   for port in $ports; do

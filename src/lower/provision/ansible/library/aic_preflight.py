@@ -10,7 +10,7 @@ import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
-from ansible.module_utils import aic_conflicts, aic_network, aic_state
+from ansible.module_utils import aic_conflicts, aic_network, aic_nics, aic_ports, aic_state
 from ansible.module_utils.aic_state import SYS, Json, Problem, read
 from ansible.module_utils.basic import AnsibleModule
 
@@ -112,67 +112,22 @@ def check_devices(expected: Json) -> Iterator[Problem]:
             yield "disks", disk["required"], f"{message} with {disk['bytes'] / 1e9:.0f} GB"
 
 
-def physical_ports(links: list[Json]) -> list[Json]:
-    return [
-        {
-            "name": link["ifname"],
-            "mac": link.get("permaddr") or read(path / "bonding_slave/perm_hwaddr") or link.get("address", ""),
-            "addresses": [address["local"] for address in link.get("addr_info", [])],
-            # A port that is administratively down may still have a cable.
-            "candidate": link.get("link_type") == "ether" and "NO-CARRIER" not in link["flags"],
-            "is_used": any(address["scope"] == "global" for address in link.get("addr_info", [])),
-        }
-        for link in links
-        for path in [SYS / "class/net" / link["ifname"]]
-        if (path / "device").exists() and not (path / "wireless").exists() and not (path / "device/physfn").exists()
-    ]
+def check_ports(module: AnsibleModule, links: list[Json], facts: Json) -> Iterator[Problem]:
+    """Adds the MAC addresses that it finds to `facts`."""
+    expected, planned = module.params["expected"], module.params["ports"]
+    rails, real = expected.get("rails", []), aic_ports.physical(links)
 
+    if module.params["manage_network"] and planned:
+        facts["macs"], problems = aic_nics.match_ports(planned, rails, real, facts["joined"])
+        yield from problems
+        missing = list(aic_nics.check_rails(rails, real, {port["name"] for port in planned}))
+    else:
+        missing = list(aic_network.check_unmanaged(links, expected, module.params["address"]))
+        missing += aic_nics.check_rails(rails, real, set(expected["interfaces"]))
 
-def find_port(port: Json, real: list[Json]) -> Json | None:
-    """The real port with the planned MAC address, name or IP address."""
-    planned = {address.split("/")[0] for address in port["addresses"]}
-    for link in real:
-        if port["mac"]:
-            # The first 12 bytes of an InfiniBand address can change. The last 8 are the port GUID.
-            is_match = link["mac"][-23:] == port["mac"][-23:]
-        else:
-            is_match = link["name"] == port["name"] or port["mac"] == "" and bool(planned & set(link["addresses"]))
-        if is_match:
-            return link
-    return None
-
-
-def match_ports(ports: list[Json], real: list[Json], joined: bool) -> tuple[dict[str, str], list[Problem]]:
-    """Returns the MAC addresses that have only one possible assignment, and the problems."""
-    free, macs, unknown, problems = list(real), {}, [], []
-    for port in ports:
-        link = find_port(port, free)
-        if link:
-            free.remove(link)
-            if port["mac"] == "":
-                macs[port["name"]] = link["mac"]
-        elif port["mac"] == "":
-            unknown.append(port)
-        else:
-            # On a joined node, a pod can hold the port.
-            problems.append(("nics", not joined, f"port {port['name']} {port['mac'] or ''} was not found"))
-    candidates = [link for link in free if link["candidate"]]
-    # If one port has the host's only address, the other ports have no cable or lead to other networks.
-    if len(unknown) == 1 and sum(link["is_used"] for link in real) == 1:
-        candidates = [link for link in candidates if link["is_used"]] or candidates
-    # The members of one bond are interchangeable.
-    if len({port["bond"] or port["name"] for port in unknown}) == 1 and len(candidates) == len(unknown):
-        macs.update({port["name"]: candidates[index]["mac"] for index, port in enumerate(unknown)})
-    elif unknown:
-        names = ", ".join(port["name"] for port in unknown)
-        choices = ", ".join(f"{link['name']} ({link['mac']})" for link in free) or "none"
-        message = f"the MAC addresses of {names} are ambiguous; add them to hosts/nics.csv. Unassigned ports: {choices}"
-        problems.append(("nics", True, message))
-    for link in free:
-        if link["is_used"] and link["mac"] not in macs.values() and not joined and shutil.which("netplan"):
-            message = f"port {link['name']} is not in the design and loses its netplan settings"
-            problems.append(("nics", False, f"{message}, unless `aic_keep_netplan_files` lists their file"))
-    return macs, problems
+    # On a joined node, a pod can hold a port.
+    for name, is_error, message in missing:
+        yield name, is_error and not facts["joined"], message
 
 
 def check_release(running: str, planned: str, upgrade: bool) -> Iterator[Problem]:
@@ -274,11 +229,7 @@ def main() -> None:
         "macs": {},
         "taken": [],
     }
-    if module.params["manage_network"] and module.params["ports"]:
-        facts["macs"], problems = match_ports(module.params["ports"], physical_ports(links), joined)
-    else:
-        found = aic_network.check_unmanaged(links, expected, module.params["address"])
-        problems = [(name, not joined, message) for name, _, message in found]
+    problems = list(check_ports(module, links, facts))
     if not joined:
         problems += clock
     for check in (check_system, check_cpus, check_memory, check_devices):

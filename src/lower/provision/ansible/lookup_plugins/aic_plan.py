@@ -57,7 +57,8 @@ def netplan_ports(document: Json, macs: dict[str, str]) -> list[Json]:
         if macs.get(name):
             link.update({"match": {"macaddress": macs[name]}, "set-name": name})
         bonds = [bond for bond, settings in network.get("bonds", {}).items() if name in settings["interfaces"]]
-        ports.append({"name": name, "bond": "".join(bonds), "addresses": link.get("addresses", [])})
+        port = {"name": name, "bond": "".join(bonds), "addresses": link.get("addresses", [])}
+        ports.append({**port, "infiniband": "infiniband-mode" in link})
     return ports
 
 
@@ -72,8 +73,26 @@ def nmstate_ports(document: Json, macs: dict[str, str]) -> list[Json]:
             link.update({"identifier": "mac-address", "mac-address": macs[name].upper()})
         bonds = [bond["name"] for bond in links if name in bond.get("link-aggregation", {}).get("port", [])]
         addresses = [address["ip"] for address in link.get("ipv4", {}).get("address", [])]
-        ports.append({"name": name, "bond": "".join(bonds), "addresses": addresses})
+        port = {"name": name, "bond": "".join(bonds), "addresses": addresses}
+        ports.append({**port, "infiniband": link["type"] == "infiniband"})
     return ports
+
+
+def with_identity(port: Json, macs: dict[str, str], hardware: Json) -> Json:
+    """Adds the facts by which preflight finds a port: its MAC address, PCI address and link type."""
+    name = port["name"]
+    rail: Json = next((rail for rail in hardware.get("rails", []) if rail["interface"] == name), {})
+    is_infiniband = port["infiniband"] or rail.get("infiniband") or name in hardware.get("infiniband_interfaces", [])
+    return {**port, "mac": macs.get(name), "pci_address": rail.get("pci_address"), "infiniband": is_infiniband}
+
+
+def applies_to_host(plan: Json, source: str, host: str, is_server: bool) -> bool:
+    """Whether a file of the bundle concerns a host. Each interface of the API server's VIP has its own file."""
+    if source.startswith("control-plane/") and not is_server:
+        return False
+
+    entries = [file for file in plan["files"] if file["source"] == source]
+    return not entries or any(host in file.get("hosts", [host]) for file in entries)
 
 
 def file_role(plan: Json, host: str, options: Json) -> str:
@@ -109,6 +128,7 @@ def network_plan(document: Json) -> Json:
 
 def host_plan(plan: Json, host: str, options: Json) -> Json:
     pool, is_server = str(options["pool"]), options["role"] != "worker"
+    hardware = plan["hardware"][pool][str(options["system"])]
 
     def select(entries: list[Json], role: str) -> list[Json]:
         return [
@@ -128,7 +148,7 @@ def host_plan(plan: Json, host: str, options: Json) -> Json:
             collected = options["facts"].get("macs", {})
             macs = {name: mac or collected.get(name, "") for name, mac in listed_macs(host).items()}
             ports = (netplan_ports if "network" in document else nmstate_ports)(document, macs)
-            result["ports"] = [{**port, "mac": macs.get(port["name"])} for port in ports]
+            result["ports"] = [with_identity(port, macs, hardware) for port in ports]
             result["network"] = {**file, "content": yaml.safe_dump(json.loads(json.dumps(document)))}
             network = network_plan(document)
     steps = select(plan["steps"], options["role"])
@@ -137,7 +157,7 @@ def host_plan(plan: Json, host: str, options: Json) -> Json:
     installs = [shlex.split(step["run"])[2:] for step in steps if step["run"].startswith("aic-host packages ")]
     has_etcd, is_kubeadm = is_server and not plan["server_prerequisites"], "+" not in plan["release"]
     result["expected"] = {
-        **plan["hardware"][pool][str(options["system"])],
+        **hardware,
         **{key: plan[key] for key in ("os", "release", "joined", "running_release")},
         **site,
         **network,
@@ -157,7 +177,7 @@ def host_plan(plan: Json, host: str, options: Json) -> Json:
         "interfaces": {
             name: source
             for name, source in site["interfaces"].items()
-            if name in network["names"] and (is_server or not source.startswith("control-plane/"))
+            if name in network["names"] and applies_to_host(plan, source, host, is_server)
         },
     }
     return result
