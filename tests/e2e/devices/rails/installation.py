@@ -46,7 +46,7 @@ def join(host, has_nics):
     if has_nics and has_feature_discovery(host):
         labels[NIC_LABEL] = "true"
 
-    status = {"conditions": READY}
+    status = {"conditions": READY, "nodeInfo": {"bootID": "first-boot"}}
     for key in ("capacity", "allocatable"):
         status[key] = {name: amount for name, amount in host[key].items() if NOT_RDMA.match(name)}
 
@@ -98,6 +98,8 @@ class Installation:
 
     def install(self, pools=BUILD / "kubernetes/rails"):
         self.prepare()
+        for runtime_class in objects(BUILD / "kubernetes/runtime"):
+            api.apply(runtime_class)
 
         # The second run finds conflicts with the fields that the operators have written.
         for _ in range(2):

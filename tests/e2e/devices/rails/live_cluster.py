@@ -1,5 +1,6 @@
 """A cluster with pods on its rails, and the checks that follow each change of its design."""
 
+import os
 import re
 
 from rails import addresses, pods
@@ -11,21 +12,15 @@ from cluster import control_plane
 from controllers import api
 from runner import aic, objects
 
-TOLERATION_PLUGIN = "ExtendedResourceToleration"
-
-
-def start_control_plane():
-    """The API server adds tolerations only if the bundle enables that admission plugin."""
-    aic("build")
-    is_enabled = TOLERATION_PLUGIN in str(objects(BUILD / "control-plane"))
-    control_plane.start(f"--enable-admission-plugins={TOLERATION_PLUGIN}" if is_enabled else "")
-
 
 class Cluster:
     """A cluster whose pods keep running while the design changes."""
 
     def __init__(self, has_traffic=False):
-        start_control_plane()
+        # Most of a test's time is the start of Go programs, which is faster with fewer garbage collections.
+        os.environ["GOGC"] = "400"
+        control_plane.start()
+
         self.installation = Installation()
         self.fabric = Fabric() if has_traffic else None
         self.sandboxes = []

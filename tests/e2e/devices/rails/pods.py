@@ -34,12 +34,10 @@ def create(host):
     workloads = load((BUILD / f"acceptance/rails/{host['pool']}.yaml").read_text())
     (template,) = (item["spec"]["template"] for item in workloads if "template" in item.get("spec", {}))
 
-    # One GPU is enough for the API server to add the toleration of a GPU taint.
-    requested = container(template)["resources"]["limits"]
-    limits = {name: 1 for name in requested if name.endswith("/gpu")} | rdma_resources(requested)
+    limits = rdma_resources(container(template)["resources"]["limits"])
     spec = {
         "nodeSelector": {"kubernetes.io/hostname": host["name"]},
-        "tolerations": template["spec"].get("tolerations", []),
+        **{key: template["spec"][key] for key in ("tolerations", "runtimeClassName") if key in template["spec"]},
         "containers": [{"name": "main", "image": "unused", "resources": {"limits": limits}}],
     }
     pod = api.new("v1", "Pod", f"pod-{next(numbers)}-on-{host['name']}", "default", spec=spec)

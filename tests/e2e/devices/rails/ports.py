@@ -79,7 +79,7 @@ def ends(cable):
 
 def rail_index(label):
     """The rail of a port label in the cable list, or None for a port of another NIC."""
-    name = label.split("/")[0]
+    name = re.sub(r"[/p]\d+$", "", label)
     if name in DGX_CAGES:
         return DGX_CAGES.index(name)
 

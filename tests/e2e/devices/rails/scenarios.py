@@ -83,6 +83,8 @@ def growth():
     print("Two more hosts:")
     edit("gpu[2]", "gpu[4]")
     cluster.change()
+    # If a block has moved, its first address can still be free.
+    cluster.add_pods()
 
     print("A second fabric:")
     extend(SECOND_FABRIC)
