@@ -9,6 +9,7 @@ from pathlib import Path
 
 import backups
 import certificates
+import disks
 import scenarios as s
 from injection import FALSE_SUCCESS, Scenario, Trial
 from machine import Machine
@@ -46,6 +47,10 @@ def faults(example, scenarios, *edits):
     return test
 
 
+def disk_faults(kind):
+    return lambda: inject_all(disks.fault_scenarios(kind))
+
+
 def rollout():
     build("starter")
     design = Path("cluster.aic")
@@ -76,7 +81,6 @@ def coverage():
         Path("build").rename(example)
 
 
-DISKS = [s.with_disks("disks.sh", 8, 3.84e12)]
 TESTS = {
     "faults-coverage": coverage,
     "faults-host": faults("starter", s.HOST),
@@ -91,11 +95,8 @@ TESTS = {
     "faults-acceptance": faults("training", s.ACCEPTANCE),
     "faults-rollout": rollout,
     "faults-breakout": breakout,
-    "faults-pool": faults(
-        "atlas", [s.with_disks("lvm.sh", 8, 3.84e12), s.with_disks("osd-names.sh", 10, 6.4e12), s.of_pool("peers.sh")]
-    ),
-    "faults-striped-disks": faults("lustre", DISKS),
-    "faults-single-disks": faults("lustre", DISKS, ("raid = raid0", "raid = none")),
+    "faults-pool": faults("atlas", [s.of_pool("peers.sh")]),
+    **{f"faults-disks-{kind}": disk_faults(kind) for kind in disks.STORAGES},
     "faults-services": faults("nvl72", [s.of_pool("services.sh", "mark unit-nvidia-imex.service")]),
     "faults-boot": faults("rke2", [s.of_pool("roce.sh", s.RDMA_PORTS), s.of_pool("kubelet-state.sh")]),
     "faults-packages": faults(
@@ -105,6 +106,7 @@ TESTS = {
     ),
     **backups.TESTS,
     **certificates.TESTS,
+    **disks.TESTS,
 }
 
 if __name__ == "__main__":

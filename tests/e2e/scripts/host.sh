@@ -30,28 +30,6 @@ systemctl() {
   esac
 }
 
-# Each line of a file in /dev is a signature of that disk.
-disks() {
-  case $call in
-    'lsblk -dnbpo'*) for disk in /dev/nvme*; do echo "$disk $DISK_SIZE disk"; done ;;
-    'lsblk -dnbo'*) for disk in /dev/nvme*; do echo "${disk#/dev/} $DISK_SIZE disk"; done ;;
-    lsblk*) echo 'disk ' ;;
-    'wipefs --all'*) effect ;;
-    wipefs* | 'blkid -s'*) [ -b "$last" ] || tr -d '\0' <"$last" ;;
-    'blkid --label'*) grep -l etcd /dev/nvme* || exit 2 ;;
-    mkfs.ext4*) echo etcd >"$last" ;;
-    mkfs.xfs*) [ ! -s "$last" ] && value=$(option -m "$@") && put "$last" "${value#uuid=}" ;;
-    'vgs --'*) ! is groups || cat /world/groups ;;
-    vgs*) is groups ;;
-    vgcreate*) ! is groups && echo "  $1" >/world/groups && shift && for disk; do echo lvm >"$disk"; done ;;
-    lvcreate*) mkdir "/dev/$last" && : >"/dev/$last/data" ;;
-    blockdev*) echo 3000000000 ;;
-    'udevadm info'*) echo "ID_PATH=pci-${last#/dev/}" ;;
-    'udevadm trigger'*) grep -ho 'disk/by-aic/[^"]*' /etc/udev/rules.d/* | while read -r name; do put "/dev/$name"; done ;;
-    *) effect ;;
-  esac
-}
-
 mounts() {
   case $call in
     'mount -t nfs'*) ln -s /world/backups "$last/aic-backups" ;;
@@ -151,9 +129,10 @@ mktemp() {
   done
 }
 
+# shellcheck source=/dev/null
 case $program in
   systemctl | curl | kubeadm | k3s | openssl | rclone | mktemp) "$program" "$@" ;;
-  lsblk | wipefs | blkid | mkfs.* | vgs | vgcreate | lvcreate | blockdev | udevadm) disks "$@" ;;
+  lsblk | wipefs | blkid | mkfs.* | pvs | vg* | lvs | lvcreate | blockdev | udevadm) . /mocks/disks.sh ;;
   mount | umount | mountpoint | findmnt | ctr) mounts "$@" ;;
   date | sleep) clock "$@" ;;
   cat) if [ "${1:-}" = /proc/sys/kernel/random/uuid ]; then echo "id$(wc -l </etc/fstab)x"; else cat "$@"; fi ;;
@@ -174,7 +153,6 @@ case $program in
   ps) echo ' 900000000' ;;
   ip) case $1 in route) echo 'default via 192.0.2.1 dev lan' ;; neighbor) echo lladdr ;; esac ;;
   python3) [ "$1" = -c ] || python3 -B "$@" ;;
-  lvs) ;;
   getent) echo 192.0.2.2 ;;
   lspci) if [ "$1" = -Dn ]; then echo '0000:01:00.0 0604: 1000:c030'; else echo 'Access Control Services'; fi ;;
   setpci) case $last in *=*) effect ;; *) echo 0000 ;; esac ;;

@@ -19,7 +19,7 @@ REAL = """awk base64 basename chown cksum cmp cp cut dirname env find grep gzip 
 MOCKED = """ansible-playbook blkid blockdev cat cma_roce_tos config ctr curl date dd etcdutl findmnt firewall-cmd getenforce
     getent git helm hostnamectl ip k3s k3s-installer k3s-killall.sh lsblk lspci lvcreate lvs lvremove mkfs.ext4 mkfs.xfs mktemp
     mlnx_qos mount mountpoint openssl pgrep ps python3 rclone setenforce setpci sleep ssh swapoff systemctl systemd-run
-    udevadm umount uname update-grub vgcreate vgs wipefs"""
+    udevadm umount uname update-grub pvs vgcreate vgextend vgs wipefs"""
 NEW_YEAR_2030 = 1893456000
 # The commands for the setup of a scenario, and the state from which all scenarios start.
 PRELUDE = """

@@ -165,6 +165,8 @@ OPERATE = [
     operate("storage c"),
     operate("checkpoints 90 c"),
     operate("drain c"),
+    operate("detach c"),
+    operate("blocks"),
     operate("fence c", "mark down-c"),
     operate("rebooted c", "mark drained"),
     operate("uncordon c", "mark drained cordoned fenced"),
@@ -227,11 +229,6 @@ ROLLOUT = Scenario(
     "cp /bundle/rollout.sh /tmp; put /bundle/install/ready.sh true",
     optional={"current-context": "The script shows that the context is not known, and asks."},
 )
-
-
-def with_disks(script, count, size):
-    setup = f"mkdir -p /etc/udev/rules.d; for disk in $(seq {count}); do : >/dev/nvme$disk; done"
-    return Scenario(f"DISK_SIZE={size:.0f} /bin/sh /bundle/hosts/*/{script}", setup)
 
 
 def of_pool(script, setup=""):
