@@ -108,7 +108,11 @@ fn add(files: &mut Files, name: &str, line: &str) {
 
 fn compile(case: &Case, files: &Files) -> Compilation {
     let mut levels = Levels::default();
-    for rule in case.besides.iter().map(String::as_str).chain(["manifest-unread"]) {
+    // The shared design has a volume that only some cases mount.
+    let ignored = ["manifest-unread", "unused-volume"]
+        .into_iter()
+        .filter(|_| !case.codes.contains("AIC1229"));
+    for rule in case.besides.iter().map(String::as_str).chain(ignored) {
         levels.set(aic::rules::levels::Level::Allow, rule).unwrap();
     }
     aic::check(files, "cluster.aic", Options::default(), &levels).compilation

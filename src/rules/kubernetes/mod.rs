@@ -11,6 +11,7 @@ pub(super) mod kubernetes_feature;
 pub(super) mod kubernetes_name;
 pub(super) mod kubernetes_version;
 pub(super) mod node_count;
+pub(super) mod omitted_declaration;
 pub(super) mod pod_network;
 pub(super) mod sriov_on_talos;
 pub(super) mod unchecked_patch;
@@ -37,4 +38,5 @@ pub static RULES: &[&Rule] = &[
     &unchecked_patch::RULE,
     &invalid_site_setting::RULE,
     &weakened_security::RULE,
+    &omitted_declaration::RULE,
 ];

@@ -242,7 +242,11 @@ fn check_workload(cx: &Context, workload: &Workload, pool: &Pool) -> Option<Diag
     )
 }
 
-fn is_outside_pool(cx: &Context, storage: &Storage, workload: &Workload) -> bool {
+pub(in crate::rules) fn is_outside_pool(
+    cx: &Context,
+    storage: &Storage,
+    workload: &Workload,
+) -> bool {
     let pool = cx.design.pool_of(workload);
     storage
         .local()

@@ -27,6 +27,7 @@ pub(super) mod unknown_disk;
 pub(super) mod unreachable_storage;
 pub(super) mod unreadable_server;
 pub(super) mod unsupported_snapshots;
+pub(super) mod unused_volume;
 pub(super) mod unwritable_volume;
 pub(super) mod volume_size;
 
@@ -65,6 +66,7 @@ pub static RULES: &[&Rule] = &[
     &ambiguous_disks::RULE,
     &mixed_disk_classes::RULE,
     &unbound_claim::RULE,
+    &unused_volume::RULE,
 ];
 
 /// Returns the workloads that write checkpoints, with their checkpoint settings.

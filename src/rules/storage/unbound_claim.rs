@@ -1,5 +1,6 @@
-use crate::base::{Diagnostic, Report, Severity};
+use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{Provisioner, Volume};
+use crate::rules::manifests::volume_binding_conflict::is_outside_pool;
 use crate::rules::{Check::Plain, Context, Rule};
 
 pub static RULE: Rule = Rule {
@@ -12,7 +13,7 @@ pub static RULE: Rule = Rule {
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    for claim in &cx.nodes.unbound_claims {
+    for claim in cx.nodes.unbound_claims.iter().filter(|claim| !is_unreachable(cx, claim.at)) {
         report.push(
             RULE.diagnostic(&claim.message)
                 .at(claim.at, "stays Pending")
@@ -26,6 +27,19 @@ fn check(cx: &Context, report: &mut Report) {
             report.extend(used_up(cx, volume));
         }
     }
+}
+
+/// Whether AIC1626 reports the volume that is declared `at`.
+fn is_unreachable(cx: &Context, at: Span) -> bool {
+    let Some((id, volume)) = cx.volumes().find(|(_, own)| own.at.whole.touches(at.file, at.start))
+    else {
+        return false;
+    };
+
+    cx.workloads().any(|(_, workload, _)| {
+        workload.mounts.iter().any(|mount| mount.volume == id)
+            && is_outside_pool(cx, &cx.design.storages[volume.storage], workload)
+    })
 }
 
 fn used_up(cx: &Context, volume: &Volume) -> Option<Diagnostic> {

@@ -64,6 +64,7 @@ pub fn design(seed: u64) -> String {
     for index in 0..=generator.dice.below(5) {
         generator.workload(index);
     }
+    generator.disks();
     format!("use std\n{}\n", generator.declarations.join("\n"))
 }
 
@@ -137,6 +138,41 @@ impl Generator {
             "external { class = \"fast\" }",
         ]);
         self.add(format!("storage disks : {kind}"));
+    }
+
+    /// Ceph in one or two pools, and local disks that a job uses as scratch space.
+    fn disks(&mut self) {
+        if self.dice.chance(60) || self.declarations[0].contains("talos") {
+            return;
+        }
+        self.add("host store[3] : storage_2u");
+        self.add("host later[2] : storage_2u");
+        if self.dice.chance(50) {
+            self.add("pool newer { hosts = later }");
+        }
+
+        let part = self.dice.pick(&["filesystem", "block"]);
+        let redundancy = self.dice.pick(&["replicas = 3", "erasure { data = 2, parity = 2 }"]);
+        self.add(format!(
+            "storage ceph : ceph {{ hosts = [store, later], disks = osd, \
+            network = lan, {part} main {{ {redundancy} }} }}"
+        ));
+
+        let provisioner = self.dice.pick(&["topolvm", "static"]);
+        self.add(format!(
+            "storage fast : local_nvme {{ hosts = node, disks = data, \
+            provisioner = {provisioner} }}"
+        ));
+
+        let storage = self.dice.pick(&["ceph.main", "fast", "files", "disks"]);
+        self.add(format!(
+            "volume work {{ storage = {storage}, size = 10GB, access = \
+            read_write_once, per_host = true }}"
+        ));
+        self.add(format!(
+            "workload sort : batch {{ pool = big, {CONTAINER}, mount {{ volume \
+            = work, path = \"/work\" }} }}"
+        ));
     }
 
     fn gateways(&mut self) {

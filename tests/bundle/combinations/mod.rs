@@ -1,5 +1,6 @@
 //! Properties that hold for every combination of features.
 
+mod completeness;
 pub mod generator;
 
 use aic::compare::{Impact, Side, compare};
@@ -62,7 +63,8 @@ fn random_designs_resolve_and_can_be_reordered() {
         }
         valid += 1;
 
-        let dangling = Bundle::from_compilation(compilation).errors();
+        let mut dangling = completeness::omissions(&compilation);
+        dangling.extend(Bundle::from_compilation(compilation).errors());
         for fault in dangling.into_iter().chain(effects_of_reordering(&files, seed)) {
             faults.push(format!("seed {seed}: {fault}"));
         }

@@ -12,7 +12,7 @@ use super::super::Input;
 use crate::design::Scheduler;
 use crate::design::{
     Backup, ControlPlane, Design, DeviceKind, Distribution, Existing, FabricId, GpuVendor, HostId,
-    Pool, PortRef, Rdma, Storage, Workload,
+    Pool, PortRef, Rdma, Workload,
 };
 use crate::nodes::resources;
 

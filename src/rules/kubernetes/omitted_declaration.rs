@@ -1,0 +1,208 @@
+use std::collections::BTreeSet;
+
+use crate::base::{Diagnostic, Report, Severity, Span};
+use crate::design::{
+    Existing, Pool, PoolId, PoolRole, Provisioner, Raid, Storage, StorageWord, Volume, VolumeId,
+    WorkloadWord, group_hosts,
+};
+use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+
+pub static RULE: Rule = Rule {
+    code: "AIC1417",
+    severity: Severity::Warning,
+    summary: "bundle omits a declaration or a field",
+    since: "0.6.0",
+    check: Plain(check),
+    in_yaml: Unwritable("pool"),
+    ..rule!("omitted-declaration")
+};
+
+fn check(cx: &Context, report: &mut Report) {
+    if !cx.whole || !cx.has_design() {
+        return;
+    }
+
+    for (_, storage) in cx.storages() {
+        report.extend(check_disks(cx, storage));
+    }
+    for (id, volume) in cx.volumes() {
+        report.extend(check_volume(cx, id, volume));
+    }
+    for (id, pool) in cx.pools() {
+        report.extend(check_node_group(cx, pool));
+        report.extend(check_image_cache(cx, id, pool));
+    }
+    check_classes(cx, report);
+    check_manifests(cx, report);
+    check_file_names(cx, report);
+    report.extend(check_etcd(cx));
+}
+
+fn omitted(at: Span, message: impl Into<String>, help: &str) -> Option<Diagnostic> {
+    Some(RULE.diagnostic(message).at(at, "declared here").help(help))
+}
+
+fn check_disks(cx: &Context, storage: &Storage) -> Option<Diagnostic> {
+    let (hosts, _) = storage.on_disks()?;
+    let (cluster, name) = (&cx.design.cluster, &storage.name);
+    if hosts.is_empty() && storage.local().is_some() {
+        let message = format!("storage `{name}` has no hosts, so it provides no volume");
+        return omitted(storage.at.field("hosts"), message, "select at least one host");
+    }
+
+    let lvm = storage.local().filter(|local| local.provisioner == Provisioner::Topolvm);
+    if let Some(local) = lvm.filter(|_| cluster.distribution.is_platform()) {
+        let at = storage.at.set("raid").filter(|_| local.raid == Raid::Raid0)?;
+        let message = format!("OpenShift's LVM Storage does not stripe storage `{name}`");
+        return omitted(at, message, "remove `raid`, or set `provisioner = static`");
+    }
+    if cluster.distribution.is_cloud() || cluster.has(Existing::Kubernetes) {
+        let message = format!("no installation step prepares the disks of storage `{name}`");
+        let help = "run the disk script in hosts/POOL on each node, and then allow this rule";
+        return omitted(storage.at.field("disks"), message, help);
+    }
+
+    // TopoLVM's daemons select whole pools.
+    lvm?;
+    let members = BTreeSet::from_iter(hosts);
+    let mut pools = cx.pools().filter(|(_, pool)| pool.hosts.iter().any(|id| members.contains(id)));
+    let other = pools.find_map(|(_, pool)| pool.hosts.iter().find(|id| !members.contains(id)))?;
+    let message = format!(
+        "TopoLVM also runs on `{}`, where it finds no volume group of storage `{name}`",
+        cx.host(*other).name
+    );
+    omitted(storage.at.field("hosts"), message, "give the hosts of the storage a pool of their own")
+}
+
+fn check_classes(cx: &Context, report: &mut Report) {
+    let mut names = BTreeSet::new();
+    for (_, storage) in cx.storages().filter(|(_, own)| own.word() != StorageWord::External) {
+        for index in 0..storage.parts().len().max(1) {
+            let class = storage.class(Some(index));
+            if !names.insert(class.clone()) {
+                let message = format!("two StorageClasses are named `{class}`");
+                report.extend(omitted(
+                    storage.at.head,
+                    message,
+                    "rename a storage or one of its parts",
+                ));
+            }
+        }
+    }
+}
+
+fn check_volume(cx: &Context, id: VolumeId, volume: &Volume) -> Option<Diagnostic> {
+    let name = &volume.name;
+    if let Some(at) = volume.at.set("namespaces").filter(|_| volume.per_host) {
+        let message = format!(
+            "volume `{name}` gets no PVC in its `namespaces`, because each pod claims its own"
+        );
+        return omitted(at, message, "remove `namespaces` or `per_host`");
+    }
+
+    let mut mounts = cx.design.workloads.iter().flat_map(|workload| &workload.mounts);
+    if mounts.any(|mount| mount.volume == id) {
+        return None;
+    }
+    omitted(
+        volume.at.set("filled_from")?,
+        format!("no pod fills volume `{name}`"),
+        "mount it in a workload",
+    )
+}
+
+fn check_node_group(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
+    let cluster = &cx.design.cluster;
+    if pool.nodes.is_none() || !cluster.distribution.is_cloud() || cluster.has(Existing::Kubernetes)
+    {
+        return None;
+    }
+
+    let kinds = group_hosts(&pool.hosts, |id| {
+        let host = cx.host(id);
+        (&host.system.instance_type, host.capacity, &host.labels)
+    });
+    let (problem, help) = match kinds.len() {
+        0 => ("has no hosts, so it gets no node group", "declare one host; `min` can stay 0"),
+        1 => return None,
+        _ => (
+            "gets only the instance type, capacity type and labels of its first host",
+            "create one pool for each kind of host",
+        ),
+    };
+    omitted(pool.at.field("hosts"), format!("pool `{}` {problem}", pool.name), help)
+}
+
+fn check_image_cache(cx: &Context, id: PoolId, pool: &Pool) -> Option<Diagnostic> {
+    let mut workloads = cx.design.workloads.iter().filter(|own| cx.design.pool_of(own) == Some(id));
+    if !pool.cache_images || workloads.any(|workload| !workload.image.is_empty()) {
+        return None;
+    }
+    let message = format!("pool `{}` has no workload with an image to cache", pool.name);
+    omitted(
+        pool.at.field("cache_images"),
+        message,
+        "remove `cache_images`, which does not cover manifests",
+    )
+}
+
+fn check_manifests(cx: &Context, report: &mut Report) {
+    for workload in cx.design.workloads.iter().filter(|own| own.word() == WorkloadWord::Manifest) {
+        // A `mount` is not among these, because it creates the PVC that the manifest names.
+        for field in ["image", "command", "args", "env", "shm"] {
+            let Some(at) = workload.at.set(field) else { continue };
+            let message =
+                format!("`{field}` does not change the manifest of workload `{}`", workload.name);
+            report.extend(omitted(at, message, "set the value in the YAML file"));
+        }
+    }
+}
+
+/// Each directory of the bundle gets a generated `kustomization.yaml`.
+fn check_file_names(cx: &Context, report: &mut Report) {
+    const RESERVED: &str = "kustomization";
+    let design = cx.design;
+
+    let mut places = Vec::new();
+    places.extend(design.pools.iter().filter(|own| own.name == RESERVED).map(|own| own.at.head));
+    places.extend(
+        design.queues.iter().filter(|own| own.namespace == RESERVED).map(|own| own.at.head),
+    );
+    places.extend(
+        design.workloads.iter().filter(|own| own.namespace == RESERVED).map(|own| own.at.head),
+    );
+    for manifest in cx.manifests {
+        if manifest.path.rsplit('/').next() == Some("kustomization.yaml") {
+            places.extend(design.workloads[manifest.workload].at.set("file"));
+        }
+    }
+
+    for at in places {
+        let message = "the bundle's own kustomization.yaml replaces the file of this declaration";
+        report.extend(omitted(at, message, "use another name"));
+    }
+}
+
+fn check_etcd(cx: &Context) -> Option<Diagnostic> {
+    let plane = cx.design.control_plane.as_ref().filter(|plane| plane.sound)?;
+    if plane.managed {
+        let at = plane.at.set("etcd.disk").or(plane.at.set("etcd.quota"))?;
+        return omitted(
+            at,
+            "the provider configures the etcd of a managed control plane",
+            "remove the field",
+        );
+    }
+
+    let has_own_pool = cx.pools().any(|(_, pool)| pool.role == PoolRole::ControlPlane);
+    let is_unmounted =
+        plane.has_etcd_elsewhere() || cx.design.cluster.distribution.is_platform() && !has_own_pool;
+    let at = plane.at.set("etcd.disk").filter(|_| is_unmounted)?;
+
+    // The other rules still need the field, to check the disk.
+    let help = "mount it at etcd's data directory on each etcd host";
+    Some(
+        omitted(at, "no installation step mounts the etcd disk", help)?
+            .with_severity(Severity::Advice),
+    )
+}
