@@ -34,7 +34,7 @@ pub(super) const OLD_BUNDLE: &str = "Old bundle";
 pub(super) const HOSTS_OF: &str = "Hosts of ";
 pub(super) const DRIVER_OF: &str = "GPU driver of pool ";
 pub(super) const RELEASE: &str = "Release ";
-pub(super) const DISKS_OF: &str = "Disks of ";
+pub(super) const DISKS_OF: &str = "Disks ";
 
 /// The field that records an object's move to another Flux Kustomization.
 pub(super) const OWNER_FIELD: &str = "kustomization";
@@ -205,8 +205,7 @@ impl ImpactAnalyzer<'_> {
     fn disks(&mut self) {
         let after = self.after;
         for change in disks::changes([self.old, self.new], [self.before, after]) {
-            let name =
-                format!("{DISKS_OF}storage {} on {}", change.storage, some_of(&change.hosts));
+            let name = format!("{DISKS_OF}{} on {}", change.storage, some_of(&change.hosts));
             let [old, new] = [&change.old, &change.new].map(ToString::to_string);
             self.storage_setting(&change.storage, &name, "disks", [&old, &new], change.fact());
         }

@@ -23,7 +23,8 @@ pub(super) struct Group {
 pub(super) struct Disks {
     pub name: String,
     pub role: DiskRole,
-    bus: String,
+    /// Older scripts looked only for NVMe disks, whatever the design said, so theirs is unknown.
+    bus: Option<String>,
     bytes: f64,
     pub count: usize,
 }
@@ -32,7 +33,7 @@ impl Disks {
     /// Whether the disk scripts take both for the same kind of disk, in the same role.
     fn are_like(&self, other: &Self) -> bool {
         self.role == other.role
-            && self.bus == other.bus
+            && (self.bus == other.bus || self.bus.is_none() || other.bus.is_none())
             && (self.bytes - other.bytes).abs() <= 0.05 * other.bytes
             && (self.role != DiskRole::Osds || self.name == other.name)
     }
@@ -46,7 +47,8 @@ impl fmt::Display for Disks {
             DiskRole::FileSystems => "file systems".into(),
             DiskRole::StripedFileSystem => "a striped file system".into(),
         };
-        write!(f, "{} × {:.0} GB {} as {role}", self.count, self.bytes / 1e9, self.bus)
+        let bus = self.bus.as_deref().unwrap_or("disks");
+        write!(f, "{} × {:.0} GB {bus} as {role}", self.count, self.bytes / 1e9)
     }
 }
 
@@ -81,11 +83,8 @@ pub(super) fn changes([old, new]: [&Side; 2], [before, after]: [&Plan; 2]) -> Ve
             continue;
         };
 
-        // Without the disks in both plans, only the scripts can be compared.
-        let [old_disks, new_disks] = match deployed.disks.is_empty() || storage.disks.is_empty() {
-            true => [of_scripts(old, before, deployed), of_scripts(new, after, storage)],
-            false => [of_plan(deployed), of_plan(storage)],
-        };
+        let old_disks = of_bundle(old, before, deployed, storage);
+        let new_disks = of_bundle(new, after, storage, deployed);
 
         for (host, new) in new_disks {
             let Some(old) =
@@ -118,7 +117,18 @@ fn of_plan(storage: &Storage) -> BTreeMap<&str, Disks> {
     by_host
 }
 
-fn of_scripts<'a>(side: &Side, plan: &'a Plan, storage: &Storage) -> BTreeMap<&'a str, Disks> {
+/// Before 0.6, only the scripts described the disks. `other` is the storage in the other bundle.
+fn of_bundle<'a>(
+    side: &Side,
+    plan: &'a Plan,
+    storage: &'a Storage,
+    other: &Storage,
+) -> BTreeMap<&'a str, Disks> {
+    if !storage.disks.is_empty() {
+        return of_plan(storage);
+    }
+
+    let planned = of_plan(other);
     let mut by_host = BTreeMap::new();
     for path in side.paths.iter().filter(|path| path.ends_with(".sh")) {
         let ["hosts", pool, file] = Vec::from_iter(path.split('/'))[..] else { continue };
@@ -127,12 +137,16 @@ fn of_scripts<'a>(side: &Side, plan: &'a Plan, storage: &Storage) -> BTreeMap<&'
         };
 
         let hosts = plan.hosts.iter().filter(|host| host.pool == pool);
-        by_host.extend(hosts.map(|host| (host.name.as_str(), disks.clone())));
+
+        // Such a script had the disks of the first host, and failed on hosts with other disks.
+        let first = hosts.clone().find_map(|host| planned.get(&*host.name));
+        for host in hosts.filter(|host| planned.get(&*host.name) == first) {
+            by_host.insert(host.name.as_str(), disks.clone());
+        }
     }
     by_host
 }
 
-/// Older scripts looked only for NVMe disks, whatever the design said, so the bus is left out.
 fn of_script(storage: &Storage, file: &str, text: &str) -> Option<Disks> {
     let role = match (storage.kind.as_str(), file.split(['-', '.']).next()?) {
         ("ceph", "osd") => DiskRole::Osds,
@@ -145,7 +159,7 @@ fn of_script(storage: &Storage, file: &str, text: &str) -> Option<Disks> {
     Some(Disks {
         name: task.name.into(),
         role: if task.is_striped { DiskRole::StripedFileSystem } else { role },
-        bus: "disks".into(),
+        bus: None,
         bytes: task.smallest.parse::<f64>().ok()? / 0.95,
         count: task.count.parse().ok()?,
     })

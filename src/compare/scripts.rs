@@ -12,6 +12,8 @@ pub(super) fn have_same_task(path: &str, old: &str, new: &str) -> bool {
             old.lines().find(skips_hosts) == new.lines().find(skips_hosts)
         }
         "services.sh" => stopped_units(old) == stopped_units(new),
+        // The udev rules of releases before 0.6 created no names.
+        "osd-names.sh" if !old.contains("\nbus=") => false,
         _ if name.ends_with(".sh") => {
             DiskTask::read(old).is_some_and(|task| DiskTask::read(new) == Some(task))
         }

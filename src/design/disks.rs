@@ -124,3 +124,6 @@ impl Design {
         plane.etcd_disk.as_ref().map_or_else(Vec::new, |name| self.disk_groups(&plane.hosts, name))
     }
 }
+
+/// The space of a volume group that TopoLVM does not offer.
+pub(crate) const SPARE_GIB: i64 = 10;

@@ -1,9 +1,23 @@
-//! Volumes in generated pods.
+//! Storage backends, and their volumes in generated pods.
+
+mod backends;
+mod changes;
+mod claims;
 
 use serde_json::{Value, json};
 
-use crate::common::{build_bundle, checked, reported};
+use crate::common::{StringMap, build_bundle, checked, project, reported, with_edits};
 use crate::rules::pipeline::LAB;
+
+/// A design of `tests/data/storage`, with edits. Its first line states the right result.
+fn case(name: &str, edits: &[(&str, &str)]) -> StringMap {
+    let path = format!("{}/tests/data/storage/{name}.aic", env!("CARGO_MANIFEST_DIR"));
+    with_edits(&project(&std::fs::read_to_string(path).unwrap()), edits)
+}
+
+fn bundle(name: &str) -> StringMap {
+    build_bundle(&checked(&case(name, &[])))
+}
 
 const VOLUMES: &str = r#"
 storage fast : lustre { server = "10.10.0.200@tcp:/fs", capacity = 100TB }

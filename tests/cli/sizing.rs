@@ -269,7 +269,7 @@ fn oversubscribed_leaves_limit_ceph() {
 fn a_role_that_is_too_small_is_still_shown() {
     let (code, out, _) = run(&template(&[]), "capacity --set ceph_hosts=4");
     let row = out.lines().find(|line| line.contains("storage ceph")).expect(&out);
-    assert_eq!((code, &Vec::from_iter(row.split_whitespace())[2..4]), (1, &["6", "4"][..]));
+    assert_eq!((code, &Vec::from_iter(row.split_whitespace())[2..4]), (1, &["7", "4"][..]));
 }
 
 #[test]

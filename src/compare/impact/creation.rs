@@ -40,7 +40,8 @@ pub static OTHER_OSDS: Fact = Fact::new(
     &[],
     "",
     Impact::Rebuild,
-    "an OSD cannot move to another disk; remove one host at a time from the storage, and add it \
+    "an OSD cannot move to another disk or name; remove one host at a time from the \
+    storage, and add it \
     again with its new disks",
     DISKS,
 );

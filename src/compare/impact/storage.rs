@@ -36,7 +36,8 @@ pub const MORE_LOCAL_DISKS: &Fact = &Fact::new(
     &[],
     "",
     Impact::None,
-    "the new disks are added, and volumes keep their data",
+    "the new disks are added, and volumes keep their data; with `raid0`, a new volume needs \
+    its share of free space on the old disks too",
     "docs/operations.md",
 );
 pub const CRUSH_MOVE: &Fact = &Fact::new(
@@ -113,6 +114,20 @@ pub const FACTS: &[Fact] = &[
         VOLUMES,
     )
     .when(When::Removed),
+    Fact::new(
+        &["PersistentVolume"],
+        "spec.accessModes",
+        Impact::None,
+        "the access modes change in place, and decide which new claims bind",
+        VOLUMES,
+    ),
+    Fact::new(
+        &["install/kube-prometheus-stack/values.yaml"],
+        "prometheus.prometheusSpec.storageSpec.volumeClaimTemplate",
+        Impact::RollingRestart,
+        "Prometheus restarts; if it gets another volume, it starts without its old metrics",
+        "https://prometheus-operator.dev/docs/platform/storage/",
+    ),
     Fact::new(
         &["PersistentVolume"],
         "spec",

@@ -168,6 +168,16 @@ fn location(backend: &Object) -> Guarantee {
             .extend(entries(&spec[source]).map(|(key, value)| (key.clone(), value.to_string())));
     }
 
+    // With a `dataPool`, the `pool` of an RBD image holds only its metadata.
+    if let Some(data) = settings.get("dataPool").cloned() {
+        let metadata = settings.insert("pool".into(), data);
+        settings.extend(metadata.map(|pool| ("metadata pool".into(), pool)));
+    }
+    if let Some(path) = spec["parameters"]["nodePath"].as_str() {
+        let cleaned = std::path::Path::new(path).components().collect::<std::path::PathBuf>();
+        settings.insert("nodePath".into(), cleaned.display().to_string());
+    }
+
     settings.remove("numberOfReplicas");
     if !items(&spec["mountOptions"]).iter().any(|option| option == "ro") {
         settings.insert("write access".into(), String::new());

@@ -227,7 +227,10 @@ impl<'a> Rollout<'a> {
         hosts.retain(|_| self.after.hosts_with(HostRole::Storage).next().is_some());
         let mut task =
             Task::of_hosts("Move data to the remaining storage hosts", Impact::Rebuild, &hosts);
-        task.actions.extend(hosts.iter().map(|host| Action::operate("evacuate", &[host])));
+        for host in hosts {
+            task.actions.push(Action::operate("evacuate", &[host]));
+            self.release_osds(&mut task, &host.name);
+        }
         task
     }
 

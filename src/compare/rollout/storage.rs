@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::super::disks::{DiskChange, crush_moves};
+use super::super::disks::{Disks, crush_moves};
 use super::super::{Change, ChangeKind, Impact};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
@@ -21,10 +21,26 @@ impl Rollout<'_> {
                     format!("add empty disks, so that each of these hosts has {}:", change.new);
                 task.ask_for(&text, change.hosts.clone());
             } else if change.new.role == DiskRole::Osds {
-                remove_osds(&mut task, change);
+                for host in &change.hosts {
+                    remove_osds(&mut task, host, &change.old, change.new.count);
+                }
             }
         }
         task
+    }
+
+    /// Deletes the OSDs of a host that stays in the cluster, but leaves Ceph.
+    pub(super) fn release_osds(&self, task: &mut Task, host: &String) {
+        let Some(ceph) = self.before.ceph() else { return };
+
+        match ceph.disks.iter().find(|group| group.hosts.contains(host)) {
+            Some(group) => remove_osds(task, host, &group.disks, 0),
+            None if ceph.disks.is_empty() => task.ask(format!(
+                "run `operate.sh ceph-evacuate-disks {host} osd.ID` for each OSD of {host}, \
+                pull its disks, and run `operate.sh ceph-purge-disks {host}`"
+            )),
+            None => {}
+        }
     }
 
     /// The commands that follow the apply of `changes`.
@@ -59,6 +75,10 @@ impl Rollout<'_> {
     fn await_osds(&self) -> Option<Action> {
         let deployed = self.before.hosts_with(HostRole::Storage);
         let mut settled = BTreeSet::from_iter(deployed.map(|index| &self.before.hosts[index].name));
+        // The hosts of a plan without disks may never have got their OSDs.
+        if self.before.ceph()?.disks.is_empty() {
+            settled.clear();
+        }
         for change in &self.comparison.disks {
             if change.new.role == DiskRole::Osds && change.new.count > change.old.count {
                 settled.retain(|host| !change.hosts.contains(host));
@@ -78,16 +98,15 @@ impl Rollout<'_> {
 }
 
 /// A disk is pulled before its OSD is purged, because Rook would otherwise adopt it again.
-fn remove_osds(task: &mut Task, DiskChange { hosts, old, new, .. }: &DiskChange) {
-    let names = Vec::from_iter((new.count..old.count).map(|index| format!("{}-{index}", old.name)));
+fn remove_osds(task: &mut Task, host: &str, old: &Disks, kept: usize) {
+    let host = shell_word(host);
+    let names = Vec::from_iter((kept..old.count).map(|index| format!("{}-{index}", old.name)));
     let words = Vec::from_iter(names.iter().map(|name| shell_word(name))).join(" ");
 
-    for host in hosts.iter().map(|host| shell_word(host)) {
-        task.actions.push(Action::operate(&format!("ceph-evacuate-disks {host} {words}"), &[]));
-        let paths = names.iter().map(|name| format!("/dev/disk/by-aic/{name}"));
-        task.ask_for(&format!("pull these disks out of {host}:"), paths);
-        task.actions.push(Action::operate(&format!("ceph-purge-disks {host}"), &[]));
-    }
+    task.actions.push(Action::operate(&format!("ceph-evacuate-disks {host} {words}"), &[]));
+    let paths = names.iter().map(|name| format!("/dev/disk/by-aic/{name}"));
+    task.ask_for(&format!("pull these disks out of {host}:"), paths);
+    task.actions.push(Action::operate(&format!("ceph-purge-disks {host}"), &[]));
 }
 
 fn moves_monitors(change: &Change) -> bool {

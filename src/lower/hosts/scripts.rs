@@ -81,12 +81,12 @@ fn storage_script(c: &Compilation, pool: &Pool, storage: &Storage) -> Option<Hos
 
     let settings = settings(&storage.name);
     if local.provisioner == Provisioner::Topolvm {
-        let purpose = "Creates the volume group for TopoLVM. It fails if a disk is not empty.";
+        let purpose = "Creates the volume group for TopoLVM. It takes only empty disks.";
         let text = script(purpose, &settings, &[FIND_DISKS, VOLUME_GROUP], "create_volume_group\n");
         return Some(HostFile::once(&file(c, "lvm", storage), text));
     }
 
-    let purpose = "Formats the disks and mounts them in /mnt/aic. It fails if a disk is not empty.";
+    let purpose = "Formats the disks and mounts them in /mnt/aic. It takes only empty disks.";
     let command = match local.raid {
         Raid::None => "mount_each_disk\n",
         Raid::Raid0 => "mount_striped_disks\n",

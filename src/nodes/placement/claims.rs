@@ -9,11 +9,12 @@ use super::search::{self, Outcome, Problem, Task};
 use super::{BUDGET, Model};
 use crate::base::names::count_of;
 use crate::base::{Span, Table};
+use crate::design::disks::SPARE_GIB;
 use crate::design::{
     Access, Design, Host, HostId, Provisioner, StorageId, Volume, Workload, WorkloadId,
+    WorkloadWord,
 };
 use crate::manifests::{Manifest, Object, Pods, kinds, yaml::Node};
-
 use crate::topology::storage::mounted;
 
 /// Claims that get no volume.
@@ -54,7 +55,7 @@ pub(super) fn constrain(
         }
     }
 
-    let mut unbound = Vec::new();
+    let mut unbound = unmounted(design, manifests);
     for (storage, claims) in by_storage {
         let Some(supply) = Supply::of(design, manifests, storage) else { continue };
         match supply.constrained(design, model, &claims) {
@@ -64,6 +65,25 @@ pub(super) fn constrain(
                 model.resources.push(format!("{unit} of storage `{}`", supply.name));
             }
             Err(fault) => unbound.push(fault),
+        }
+    }
+    unbound
+}
+
+/// The PVCs that wait for pods outside the design, and that no host can bind.
+fn unmounted(design: &Design, manifests: &[Manifest]) -> Vec<Unbound> {
+    let mounts = design.workloads.iter().flat_map(|workload| &workload.mounts);
+    let mounted = BTreeSet::from_iter(mounts.map(|mount| mount.volume));
+
+    let mut unbound = Vec::new();
+    for (_, volume) in
+        design.volumes.with_ids().filter(|(id, own)| own.sound && !mounted.contains(id))
+    {
+        if let Some(namespace) = volume.namespaces.first()
+            && let Some(supply) = Supply::of(design, manifests, volume.storage)
+        {
+            let hosts = design.storages[volume.storage].hosts();
+            unbound.extend(supply.require_volume(hosts, &of_volume(volume, namespace, 0)).err());
         }
     }
     unbound
@@ -189,7 +209,7 @@ impl<'a> Supply<'a> {
                 let volumes = mounted(design, storage, local, group.hosts[0]);
                 Offer { bytes: volumes.first()?.1, amount: volumes.len() as i64 }
             } else {
-                let bytes = group.facts.total.to_integer();
+                let bytes = group.facts.total.to_integer() - i128::from(SPARE_GIB << 30);
                 Offer { bytes, amount: capped(bytes) }
             };
             for host in group.hosts {
@@ -224,7 +244,9 @@ impl<'a> Supply<'a> {
         let mut lasting = Vec::new();
         for own in claims.chunk_by(|a, b| a.task == b.task) {
             let task = &mut problem.tasks[own[0].task];
+            let workload = &design.workloads[model.owners[own[0].task].0];
             self.restrict(task, own)?;
+            self.require_completions(workload, task, own)?;
 
             // The first user of a shared PVC counts it. AIC1201 reports one with several pods.
             let mut needed: i64 = 0;
@@ -239,7 +261,7 @@ impl<'a> Supply<'a> {
             task.needs.push((model.resources.len(), needed));
 
             // A queued job can wait for volumes, as long as one run of it fits.
-            if design.workloads[model.owners[own[0].task].0].queue.is_some() {
+            if workload.queue.is_some() {
                 self.require_fit(model, &problem, &[&own[0]], Some(1))?;
             } else {
                 lasting.push(&own[0]);
@@ -249,39 +271,69 @@ impl<'a> Supply<'a> {
         Ok(problem)
     }
 
+    /// Fails unless one of the hosts has a volume with the size and the access mode of a claim.
+    fn require_volume(&self, hosts: &[HostId], claim: &Claim) -> Result<(), Unbound> {
+        let (storage, name) = (self.name, &claim.name);
+        if self.is_static && claim.is_single_pod != self.is_single_pod {
+            let message = format!(
+                "no PersistentVolume of storage `{storage}` has the access mode of \
+                    volume `{name}`"
+            );
+            return Err(claim.fault(message, "use one access mode for all volumes of the storage"));
+        }
+
+        let largest = hosts.iter().map(|host| self.offers[*host].bytes).max().unwrap_or(0);
+        if largest == 0 {
+            let message =
+                format!("no host that can run the pods of volume `{name}` has storage `{storage}`");
+            return Err(claim.fault(message, "add these hosts to the storage, or use another pool"));
+        }
+        if largest < claim.bytes {
+            let message = format!(
+                "volume `{name}` requests {}, but the largest PersistentVolume of storage \
+                    `{storage}` has {}",
+                size(claim.bytes),
+                size(largest)
+            );
+            return Err(claim.fault(message, self.remedy()));
+        }
+        Ok(())
+    }
+
+    /// A finished pod keeps its claims until its Job is deleted.
+    fn require_completions(
+        &self,
+        workload: &Workload,
+        task: &Task,
+        claims: &[Claim],
+    ) -> Result<(), Unbound> {
+        let own = claims.iter().filter(|claim| claim.namespace.is_none());
+        let each: i128 = own.map(|claim| i128::from(self.cost(claim))).sum();
+        if each == 0 || workload.word() != WorkloadWord::Batch {
+            return Ok(());
+        }
+
+        let room: i128 =
+            task.hosts.iter().map(|host| i128::from(self.offers[*host].amount) / each).sum();
+        let pods = workload.pods_with_claims();
+        if i128::from(pods) <= room {
+            return Ok(());
+        }
+
+        let message = format!(
+            "all {pods} pods of job `{}` keep their volumes after they finish, but storage \
+            `{}` has room for {room}",
+            workload.name, self.name
+        );
+        Err(claims[0]
+            .fault(message, "claim less, use fewer `completions`, or use `ephemeral` storage"))
+    }
+
     /// Keeps the hosts that can bind all claims of one pod.
     fn restrict(&self, task: &mut Task, claims: &[Claim]) -> Result<(), Unbound> {
         let storage = self.name;
         for claim in claims {
-            let name = &claim.name;
-            if self.is_static && claim.is_single_pod != self.is_single_pod {
-                let message = format!(
-                    "no PersistentVolume of storage `{storage}` has the access mode of \
-                    volume `{name}`"
-                );
-                return Err(
-                    claim.fault(message, "use one access mode for all volumes of the storage")
-                );
-            }
-
-            let largest = task.hosts.iter().map(|host| self.offers[*host].bytes).max().unwrap_or(0);
-            if largest == 0 {
-                let message = format!(
-                    "no host that can run the pods of volume `{name}` has storage `{storage}`"
-                );
-                return Err(
-                    claim.fault(message, "add these hosts to the storage, or use another pool")
-                );
-            }
-            if largest < claim.bytes {
-                let message = format!(
-                    "volume `{name}` requests {}, but the largest PersistentVolume of storage \
-                    `{storage}` has {}",
-                    size(claim.bytes),
-                    size(largest)
-                );
-                return Err(claim.fault(message, self.remedy()));
-            }
+            self.require_volume(&task.hosts, claim)?;
             keep_hosts(task, |host| self.offers[host].bytes >= claim.bytes);
         }
 

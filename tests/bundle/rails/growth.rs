@@ -154,8 +154,13 @@ fn damaged_rail_entries_are_reported() {
 
 #[test]
 fn another_server_model_leaves_the_deployed_hosts_alone() {
-    let files = locked(&case("two-servers", &[("more[1]", "more[0]")]));
-    let comparison = compared(&files, &with_edits(&files, &[("more[0]", "more[1]")]));
+    let without =
+        [("rack more", "// rack more"), (", more.node.rail]", "]"), (", more.node]", "]")];
+    let files = locked(&case("two-servers", &without));
+    let mut grown = files.clone();
+    grown.extend(case("two-servers", &[]));
+
+    let comparison = compared(&files, &grown);
     for change in comparison.changes {
         assert_eq!(change.touches.hosts, 0, "{change:?}");
     }

@@ -201,22 +201,54 @@ do_no_cluster() {
 # A k3s or RKE2 host from before 0.4.0 keeps its mount, one level lower, until it is reset.
 check_etcd_disk() { is_active "$1" || is_active "${1%.mount}-etcd.mount"; }
 
-# format_etcd_disk BYTES: takes the first disk of that size that has no signature, no user and no data.
-format_etcd_disk() {
-  devices=$(lsblk -dnbpo NAME,SIZE,TYPE)
-  disks=$(echo "$devices" | awk -v size="$1" '$3 == "disk" && $2 > 0.95 * size && $2 < 1.05 * size { print $1 }')
+# lsblk does not distinguish NVMe-oF, SRP and SCSI loopback devices from local disks.
+is_remote() {
+  sysfs=/sys/block/${1##*/}/device
+  for attribute in "$sysfs/transport" "$sysfs"/nvme*/transport "$sysfs"/../../scsi_host/*/proc_name; do
+    [ -e "$attribute" ] || continue
+    ! ask 1 grep -qxE 'tcp|rdma|fc|loop|ib_srp|tcm_loopback' "$attribute" || return 0
+  done
+  return 1
+}
 
+# Whether the disk is named for Ceph, or listed for a storage. Such a disk can still be empty.
+is_reserved() {
+  listed=''
+  for list in /etc/aic/disks/*; do
+    [ ! -f "$list" ] || listed="$listed $(cat "$list")" || exit
+  done
+
+  for link in /dev/disk/by-aic/* $listed; do
+    # shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
+    [ ! "$1" -ef "$link" ] || return 0
+  done
+  return 1
+}
+
+# format_etcd_disk BYTES: takes the only local disk of that size that has no signature, no user and no data.
+format_etcd_disk() {
+  size=$1
+  devices=$(lsblk -dnbpo NAME,SIZE,TYPE,TRAN)
+  disks=$(echo "$devices" | awk -v size="$size" '$3 == "disk" && $2 > 0.95 * size && $2 < 1.05 * size &&
+    $1 ~ /^\/dev\/(nvme|sd|vd|xvd)/ && $4 ~ /^(nvme|sata|ata|sas|spi|virtio)?$/ { printf " %s", $1 }')
+
+  set --
   for disk in $disks; do
+    if is_remote "$disk" || is_reserved "$disk"; then
+      continue
+    fi
     signatures=$(wipefs --no-act "$disk")
     [ -z "$signatures" ] || continue
-    uses=$(lsblk --raw -no TYPE,MOUNTPOINT "$disk")
+    uses=$(lsblk -nro TYPE,MOUNTPOINT "$disk")
     [ "${uses% }" = disk ] || continue
     ask 1 cmp -s -n 1048576 "$disk" /dev/zero || continue
-
-    mkfs.ext4 -q -L etcd "$disk"
-    return
+    set -- "$@" "$disk"
   done
-  fail "no empty disk has $1 bytes; erase one, or label its ext4 file system \"etcd\""
+
+  [ $# != 0 ] || fail "no empty disk has $size bytes${disks:+ (used, reserved or remote:$disks)};" \
+    "erase one, or label its ext4 file system \"etcd\""
+  [ $# = 1 ] || fail "$# empty disks have $size bytes: $*; choose the etcd disk with \`mkfs.ext4 -L etcd DISK\`"
+  mkfs.ext4 -q -L etcd "$1"
 }
 
 # etcd-disk UNIT BYTES: formats an empty disk of that size, unless a file system is labeled "etcd".
@@ -410,12 +442,29 @@ do_erase_volume_group() {
   done
 }
 
+# A disk can have been reused since it got its name.
+require_osd() {
+  uses=$(lsblk -nro TYPE,MOUNTPOINT "$1")
+  signatures=$(wipefs -n --noheadings --output TYPE "$1")
+  case ${uses% }:$signatures in
+    */* | *SWAP*) ;;
+    disk: | *:*ceph_bluestore*) return ;;
+  esac
+  fail "$1 is in use or is not a raw Ceph OSD, so nothing was erased; erase the disk manually, or delete this link"
+}
+
 # erase-osds DISKS: Ceph also keeps its label at these offsets in GiB. Source: rook.io, "Cleanup".
 do_erase_osds() {
-  do_erase /var/lib/rook
-
+  disks=''
   for disk in "/dev/disk/by-aic/$1"-*; do
     [ -b "$disk" ] || continue
+    [ "${disk%-*}" = "/dev/disk/by-aic/$1" ] || continue
+    require_osd "$disk"
+    disks="$disks $disk"
+  done
+
+  do_erase /var/lib/rook
+  for disk in $disks; do
     size=$(blockdev --getsize64 "$disk")
     wipefs --all "$disk"
     for offset in 0 1 10 100 1000; do

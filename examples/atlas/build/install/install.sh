@@ -187,7 +187,7 @@ if step 'Install ceph-csi-drivers'; then
 fi
 
 if step 'Apply kubernetes/storage'; then
-  retry kubectl apply --server-side -k ../kubernetes/storage
+  retry kubectl apply --server-side --force-conflicts -k ../kubernetes/storage
 fi
 
 if step 'Install topolvm'; then

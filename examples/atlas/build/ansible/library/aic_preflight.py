@@ -102,14 +102,42 @@ def check_devices(expected: Json) -> Iterator[Problem]:
     if expected["gpus"] and len(gpus) != expected["gpus"]:
         message = f"the host has {len(gpus)} GPUs on its PCI bus, but the design has {expected['gpus']}"
         yield "gpus", len(gpus) < expected["gpus"], f"{message}; check the cards, or correct the host's system"
-    sizes = [int(read(disk / "size")) * 512 for disk in SYS.glob("block/*") if (disk / "device").exists()]
-    for disk in expected["disks"]:
-        matching = [size for size in sizes if abs(size - disk["bytes"]) < 0.05 * disk["bytes"]][: disk["count"]]
-        for size in matching:
-            sizes.remove(size)
-        if len(matching) < disk["count"]:
-            message = f"the host has {len(matching)} of {disk['count']} disks `{disk['name']}`"
-            yield "disks", disk["required"], f"{message} with {disk['bytes'] / 1e9:.0f} GB"
+    yield from check_disks(expected["disks"])
+
+
+def is_local_disk(disk: Path) -> bool:
+    """Excludes USB and network disks, and the hidden paths of a multipath NVMe disk."""
+    device = disk / "device"
+    if not device.exists() or read(disk / "hidden") == "1":
+        return False
+    if re.search(r"/(usb\d|session\d|rport-|rbd/|tcm_loop)", str(device.resolve())):
+        return False
+
+    patterns = ["transport", "nvme*/transport", "../../scsi_host/*/proc_name"]
+    drivers = {read(file) for pattern in patterns for file in device.glob(pattern)}
+    return not drivers & {"tcp", "rdma", "fc", "loop", "ib_srp"}
+
+
+def has_other_bus(name: str, bus: str) -> bool:
+    """A controller can hide the difference between SATA and SAS."""
+    return name.startswith("sd" if bus == "nvme" else "nvme")
+
+
+def check_disks(groups: list[Json]) -> Iterator[Problem]:
+    sizes = {disk.name: int(read(disk / "size")) * 512 for disk in sorted(SYS.glob("block/*")) if is_local_disk(disk)}
+    for group in groups:
+        fitting = [name for name, size in sizes.items() if abs(size - group["bytes"]) < 0.05 * group["bytes"]]
+        others = {name for name in fitting if has_other_bus(name, group["bus"])}
+        found = sorted(fitting, key=others.__contains__)[: group["count"]]
+        for name in found:
+            del sizes[name]
+
+        disks = f"disks `{group['name']}` with {group['bytes'] / 1e9:.0f} GB"
+        if len(found) < group["count"]:
+            yield "disks", group["required"], f"the host has {len(found)} of {group['count']} {disks}"
+        elif group["required"] and others.intersection(found):
+            # This only warns, because etcd accepts every bus.
+            yield "disks", False, f"not all {disks} are {group['bus']} disks; correct their `interface` in the design"
 
 
 def check_ports(module: AnsibleModule, links: list[Json], facts: Json) -> Iterator[Problem]:

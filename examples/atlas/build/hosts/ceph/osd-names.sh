@@ -4,49 +4,316 @@
 # shellcheck disable=SC2317 # Not every function is called.
 set -eu
 name=osd
+bus=nvme
 count=10
 smallest=6.080e12
 largest=6.720e12
+
+# An optional file in this directory lists the disks that a script may take, one path per line.
+lists=/etc/aic/disks
 
 fail() {
   echo "${0##*/}: $*" >&2
   exit 1
 }
 
-# Sets $disks. Kernel device names are unknown, so the size selects them.
-find_disks() {
-  devices=$(lsblk -dnbo NAME,SIZE,TYPE)
-  disks=$(echo "$devices" | awk -v low="$smallest" -v high="$largest" \
-    '$3 == "disk" && $1 ~ /^nvme/ && $2 > low + 0 && $2 < high + 0 { print "/dev/" $1 }')
-
-  # shellcheck disable=SC2086 # Each disk is an argument.
-  set -- $disks
-  [ $# = "$count" ] || fail "expected $count disks, found: $disks"
+# contains WORDS WORD
+contains() {
+  for word in $1; do
+    [ "$word" != "$2" ] || return 0
+  done
+  return 1
 }
 
-# The names follow the PCIe paths, so a replaced disk keeps its name.
+# shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
+is_same_disk() { [ "$1" -ef "$2" ]; }
+
+# is_listed DISK FILE
+is_listed() {
+  [ -f "$2" ] || return 1
+  while read -r listed || [ -n "$listed" ]; do
+    ! is_same_disk "$1" "$listed" || return 0
+  done <"$2"
+  return 1
+}
+
+# lsblk does not distinguish NVMe-oF, SRP and SCSI loopback devices from local disks.
+is_remote() {
+  sysfs=/sys/block/${1##*/}/device
+  for attribute in "$sysfs/transport" "$sysfs"/nvme*/transport "$sysfs"/../../scsi_host/*/proc_name; do
+    [ -e "$attribute" ] || continue
+    read -r driver <"$attribute" || exit
+    ! contains 'tcp rdma fc loop ib_srp tcm_loopback' "$driver" || return 0
+  done
+  return 1
+}
+
+# find_buses DISK TRANSPORT: sets $buses to the buses that the disk can have. Only a local disk has any.
+find_buses() {
+  case ${1##*/}:$2 in
+    nvme*) buses=nvme ;;
+    sd*:sata | sd*:ata) buses=sata ;;
+    sd*:sas | sd*:spi | sd*:) buses='sata sas' ;; # A SAS or RAID controller hides the disk's own bus.
+    *) buses='' ;;
+  esac
+  if is_remote "$1"; then
+    buses=''
+  fi
+}
+
+# Sets $local_disks, and $matching to the local disks that have the planned bus and size.
+find_disks() {
+  devices=$(lsblk -dnbpo NAME,SIZE,TYPE,TRAN)
+  devices=$(echo "$devices" | awk -v low="$smallest" -v high="$largest" '$3 == "disk" && $2 > 0 {
+    printf "%s %.0f %d %s\n", $1, $2 / 1e9, ($2 > low + 0 && $2 < high + 0), $4 }')
+  [ -n "$devices" ] || fail "lsblk lists no disks"
+
+  local_disks='' matching=''
+  while read -r disk gigabytes has_size transport; do
+    find_buses "$disk" "$transport"
+    [ -n "$buses" ] || continue
+    local_disks="$local_disks $disk"
+
+    [ "$has_size" = 1 ] || continue
+    contains "$buses" "$bus" || continue
+    matching="$matching $disk"
+  done <<END
+$devices
+END
+}
+
+# find_content DISK: sets $content to "empty", or to a description. Also sets $signatures.
+find_content() {
+  # These lines include the partitions, RAID arrays and logical volumes on the disk.
+  uses=$(lsblk -nro TYPE,MOUNTPOINT "$1")
+  signatures=$(wipefs -n --noheadings --output TYPE "$1")
+  case $uses in
+    */* | *SWAP*) content=mounted ;;
+    disk | 'disk ') content=${signatures:+has the signature ${signatures%%[[:space:]]*}} ;;
+    *) content='has partitions or volumes' ;;
+  esac
+  [ -z "$content" ] || return 0
+
+  code=0
+  cmp -s -n 1048576 "$1" /dev/zero || code=$?
+  case $code in
+    0) content=empty ;;
+    1) content='has data in its first MiB' ;;
+    *) fail "cannot read $1; replace or remove the disk" ;;
+  esac
+}
+
+# find_obstacle DISK: sets $obstacle to the reason why the script must not take the disk, if any.
+find_obstacle() {
+  obstacle=''
+  if contains "$own" "$1"; then
+    obstacle="already belongs to $name"
+  elif ! contains "$local_disks" "$1"; then
+    obstacle='not a local NVMe, SATA or SAS disk'
+  elif ! contains "$matching" "$1"; then
+    obstacle='has another bus or size'
+  elif [ -e "$lists/$name" ] && ! is_listed "$1" "$lists/$name"; then
+    obstacle="not listed in $lists/$name"
+  fi
+  [ -z "$obstacle" ] || return 0
+
+  for list in "$lists"/*; do
+    [ "$list" != "$lists/$name" ] || continue
+    ! is_listed "$1" "$list" || obstacle="listed in $list"
+  done
+  # A disk for Ceph stays empty until Rook starts.
+  for link in /dev/disk/by-aic/*; do
+    [ "${link%-*}" != "${own_links:-}" ] || continue
+    ! is_same_disk "$1" "$link" || obstacle="reserved for Ceph as ${link##*/}"
+  done
+  [ -z "$obstacle" ] || return 0
+
+  ! contains "$reusable" "$1" || return 0
+  find_content "$1"
+  [ "$content" = empty ] || obstacle=$content
+}
+
+# choose_disks NUMBER: sets $chosen to the available disks, and fails unless there are exactly that many.
+# The caller sets $own to the disks that it already uses, and $reusable to disks that need not be empty.
+choose_disks() {
+  for disk in $own; do
+    contains "$matching" "$disk" || echo "${0##*/}: warning: $disk does not have the design's bus and size" >&2
+  done
+
+  chosen='' available=0 report=''
+  [ "$1" != 0 ] || return 0
+
+  while read -r disk gigabytes has_size transport; do
+    find_obstacle "$disk"
+    report="$report
+  $disk ($gigabytes GB${transport:+, $transport}): ${obstacle:-available}"
+    [ -z "$obstacle" ] || continue
+    chosen="$chosen$disk " available=$((available + 1))
+  done <<END
+$devices
+END
+  [ "$available" = "$1" ] || refuse_choice "$1"
+}
+
+refuse_choice() {
+  sizes=$(awk -v low="$smallest" -v high="$largest" 'BEGIN { printf "%.0f to %.0f GB", low / 1e9, high / 1e9 }')
+  if [ "$available" -gt "$1" ]; then
+    remedy="The choice is ambiguous. List the disks to use in $lists/$name, one /dev/disk/by-id path per line."
+  else
+    remedy="Install the missing disks, or correct the design. To reuse a disk and destroy its data, run
+\`wipefs --all DISK\` and \`dd if=/dev/zero of=DISK bs=1M count=1\`.${advice:-}"
+  fi
+
+  fail "$name needs $1 more of its $count disks ($bus, $sizes), but found $available:$report
+$remedy
+Nothing was changed. Run this script again afterwards."
+}
+
+# The rules also record which disk has which name. They must follow 60-persistent-storage.rules, which
+# sets the properties. Releases up to 0.5.0 wrote $old_rules.
+rules=/etc/udev/rules.d/61-aic-$name.rules
+old_rules=/etc/udev/rules.d/60-aic-$name.rules
+own_links=/dev/disk/by-aic/$name
+advice="
+To keep a Ceph OSD of this cluster that has lost its name, list its disk in $lists/$name."
+
+# Sets $identities to words of the form DISK=PROPERTY=VALUE, with each disk's best property first.
+# The path is last, because another disk can take it.
+find_identities() {
+  identities=''
+  for disk in $local_disks; do
+    properties=$(udevadm info -q property -n "$disk")
+    usable=$(echo "$properties" | awk -F= -v disk="$disk" '/^[A-Z_]+=[-A-Za-z0-9_.:]+$/ { lines[$1] = $0 }
+      END {
+        total = split("ID_WWN_WITH_EXTENSION ID_WWN ID_SERIAL ID_PATH", keys, " ")
+        for (i = 1; i <= total; i++) if (keys[i] in lines) print disk "=" lines[keys[i]]
+      }')
+    identities="$identities $usable"
+  done
+}
+
+# find_holder PROPERTY=VALUE: sets $holder to the disk with this identity, if it is present.
+find_holder() {
+  holder=''
+  for known in $identities; do
+    [ "${known#*=}" = "$1" ] || continue
+    [ -z "$holder" ] || fail "$holder and ${known%%=*} both have $1; connect each disk by only one path"
+    holder=${known%%=*}
+  done
+}
+
+# inspect_osd DISK: sets $kind to osd, unused or foreign.
+inspect_osd() {
+  find_content "$1"
+  case $content:$signatures in
+    mounted:*) kind=foreign ;;
+    *:*ceph_bluestore*) kind=osd ;;
+    empty: | 'has data'*:) kind=unused ;;
+    *:LVM2_member)
+      volumes=$(lsblk -nro NAME "$1")
+      case $volumes in
+        *ceph--*) kind=osd ;;
+        *) kind=foreign ;;
+      esac
+      ;;
+    *) kind=foreign ;;
+  esac
+}
+
+# Sets $recorded to the existing rules, as words of the form INDEX=PROPERTY=VALUE.
+read_rules() {
+  recorded='' file=$rules
+  [ -e "$file" ] || file=$old_rules
+  [ -e "$file" ] || return 0
+
+  recorded=$(awk -F'"' '/^SUBSYSTEM/ { gsub(/.*[{]|[}].*/, "", $5); sub(/.*-/, "", $8); print $8 "=" $5 "=" $6 }' "$file")
+}
+
+# Sets $names to the names that stay, as words of the form INDEX=DISK, and $own to their disks.
+keep_names() {
+  read_rules
+  names='' own='' kept='' needed=$count
+
+  for rule in $recorded; do
+    index=${rule%%=*}
+    find_holder "${rule#*=}"
+    [ -n "$holder" ] || continue
+    inspect_osd "$holder"
+
+    if [ "$index" -ge "$count" ]; then
+      [ "$kind" = osd ] || continue
+      fail "the design has $count disks, but $name-$index ($holder) still has a Ceph OSD;" \
+        "evacuate it with \`operate.sh ceph-evacuate-disks\`, and pull the disk"
+    fi
+    [ "$kind" != foreign ] || fail "$name-$index ($holder: $content) is not a Ceph OSD;" \
+      "replace the disk, or delete its line in $file"
+    names="$names $index=$holder" own="$own $holder" kept="$kept $index" needed=$((needed - 1))
+  done
+}
+
+# An OSD without a name can belong to another cluster, so the administrator must list it.
+find_listed_osds() {
+  reusable=''
+  for disk in $matching; do
+    is_listed "$disk" "$lists/$name" || continue
+    inspect_osd "$disk"
+    [ "$kind" != osd ] || reusable="$reusable $disk"
+  done
+}
+
+# Gives the free names to the chosen disks.
+add_names() {
+  index=0
+  for disk in $chosen; do
+    while contains "$kept" $index; do
+      index=$((index + 1))
+    done
+    names="$names $index=$disk"
+    index=$((index + 1))
+  done
+}
+
+# print_rule INDEX DISK
+print_rule() {
+  for identity in $identities; do
+    [ "${identity%%=*}" = "$2" ] || continue
+    identity=${identity#*=}
+    find_holder "$identity" # Fails if the rule would match two disks.
+
+    printf 'SUBSYSTEM=="block", ENV{DEVTYPE}=="disk", ENV{%s}=="%s", SYMLINK+="disk/by-aic/%s"\n' \
+      "${identity%%=*}" "${identity#*=}" "$name-$1"
+    return
+  done
+  fail "udev reports no WWN, serial number or path for $2; check \`udevadm info $2\`"
+}
+
+write_rules() {
+  text=$(for entry in $names; do print_rule "${entry%%=*}" "${entry#*=}"; done)
+  echo "$text" >"$rules.new"
+  sync "$rules.new"
+  mv "$rules.new" "$rules"
+  rm -f "$old_rules"
+}
+
 name_disks() {
   find_disks
-  set --
-  for disk in $disks; do
-    properties=$(udevadm info -q property -n "$disk")
-    path=$(echo "$properties" | sed -n 's/^ID_PATH=//p')
-    [ -n "$path" ] || fail "udev reports no path for $disk"
-    set -- "$@" "$path"
-  done
-  paths=$(printf '%s\n' "$@" | sort -V)
+  find_identities
+  keep_names
+  find_listed_osds
+  choose_disks "$needed"
+  add_names
 
-  index=0
-  for path in $paths; do
-    printf 'SUBSYSTEM=="block", ENV{DEVTYPE}=="disk", ENV{ID_PATH}=="%s", SYMLINK+="disk/by-aic/%s"\n' "$path" "$name-$index"
-    index=$((index + 1))
-  done >"/etc/udev/rules.d/60-aic-$name.rules"
+  write_rules
   udevadm control --reload
-  udevadm trigger --subsystem-match=block --settle
+  # With all block devices, udevadm would wait forever for the hidden paths of a multipath NVMe disk.
+  # shellcheck disable=SC2086 # Each disk is an argument.
+  udevadm trigger --settle $local_disks
 
-  set -- "/dev/disk/by-aic/$name"-[0-9]*
-  ls -l "$@"
-  [ $# = "$count" ] || fail "udev has created $# of $count names"
+  for entry in $names; do
+    link=$own_links-${entry%%=*} disk=${entry#*=}
+    is_same_disk "$link" "$disk" || fail "udev has not linked $link to $disk; see journalctl -u systemd-udevd"
+    echo "$link is $disk"
+  done
 }
 
 name_disks

@@ -204,14 +204,68 @@ spec:
   - name: storage
     rules:
     - alert: CephFill
-      expr: ceph_cluster_total_used_bytes / ceph_cluster_total_bytes > 0.85
+      expr: ceph_cluster_total_used_bytes / ceph_cluster_total_bytes > 0.500
       for: 10m
       labels:
         severity: critical
       annotations:
         runbook: Delete old checkpoints and snapshots, or add hosts. Above this limit, Ceph cannot recover automatically from the loss of a failure domain.
         source: storage.ceph
-        summary: Storage `ceph` is more than 85% full, which exceeds the limit in the design.
+        summary: Storage `ceph` is more than 50% full, which exceeds its usable capacity.
+    - alert: CephHealthError
+      expr: ceph_health_status == 2
+      for: 5m
+      labels:
+        severity: critical
+      annotations:
+        runbook: Run `kubectl -n rook-ceph describe cephcluster` to see the failed checks.
+        source: storage.ceph
+        summary: Ceph reports HEALTH_ERR.
+    - alert: CephHealthWarning
+      expr: ceph_health_status == 1
+      for: 30m
+      labels:
+        severity: warning
+      annotations:
+        runbook: Run `kubectl -n rook-ceph describe cephcluster` to see the failed checks.
+        source: storage.ceph
+        summary: Ceph has reported HEALTH_WARN for 30 minutes.
+    - alert: CephHealthUnknown
+      expr: absent(ceph_health_status)
+      for: 15m
+      labels:
+        severity: critical
+      annotations:
+        runbook: Run `kubectl -n rook-ceph get pods -o wide`, and repair the daemon's host. If the host is gone, run `sh install/operate.sh ceph-recover HOST` to start the recovery.
+        source: storage.ceph
+        summary: No Ceph manager reports metrics.
+    - alert: CephOsdDown
+      expr: ceph_osd_up == 0
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        runbook: Run `kubectl -n rook-ceph get pods -o wide`, and repair the daemon's host. If the host is gone, run `sh install/operate.sh ceph-recover HOST` to start the recovery.
+        source: storage.ceph
+        summary: "{{ $labels.ceph_daemon }} is down."
+    - alert: CephMonitorDown
+      expr: ceph_mon_quorum_status == 0
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        runbook: Run `kubectl -n rook-ceph get pods -o wide`, and repair the daemon's host. If the host is gone, run `sh install/operate.sh ceph-recover HOST` to start the recovery.
+        source: storage.ceph
+        summary: "{{ $labels.ceph_daemon }} is not in the quorum."
+    - alert: CephDataUnavailable
+      expr: ceph_pg_total - ceph_pg_active > 0
+      for: 5m
+      labels:
+        severity: critical
+      annotations:
+        runbook: Run `kubectl -n rook-ceph get pods -o wide`, and repair the daemon's host. If the host is gone, run `sh install/operate.sh ceph-recover HOST` to start the recovery.
+        source: storage.ceph
+        summary: "{{ $value }} placement groups of pool {{ $labels.pool_id }} serve no I/O."
     - alert: LlamaCheckpointsFull
       expr: kubelet_volume_stats_used_bytes{namespace="research", persistentvolumeclaim="checkpoints"} / kubelet_volume_stats_capacity_bytes{namespace="research", persistentvolumeclaim="checkpoints"} > 0.95
       for: 10m

@@ -30,7 +30,29 @@ spec:
       - 10.20.0.0/22
     connections:
       requireMsgr2: true
+  # Linux before 7.0 cannot mount with the default key type.
+  security:
+    cephx:
+      csi:
+        keyType: aes
+        keyRotationPolicy: KeyGeneration
+        keepPriorKeyCountMax: 1
+  # Ceph would always warn about the key type above.
+  healthCheck:
+    muteHealthWarning:
+      AUTH_INSECURE_CLIENT_KEY_TYPE:
+        policy: mute
+      AUTH_INSECURE_KEYS_ALLOWED:
+        policy: mute
+      AUTH_INSECURE_KEYS_CREATABLE:
+        policy: mute
+  # The kernel needs this option for the protocol of requireMsgr2.
+  csi:
+    cephfs:
+      kernelMountOptions: ms_mode=prefer-crc
   cephConfig:
+    mgr:
+      mgr/balancer/upmap_max_deviation: "1"
     # Prioritizes client I/O, such as training jobs, over recovery, backfill and scrubbing.
     osd:
       osd_mclock_profile: high_client_ops
@@ -94,28 +116,159 @@ spec:
       requests:
         cpu: "2"
         memory: 8Gi
+  # Matches the names that osd-names.sh assigns to the `osd` disks, so Ceph never uses undeclared disks.
   storage:
     useAllNodes: false
     useAllDevices: false
-    # Matches the names that hosts/ceph/osd-names.sh assigns to the `osd` disks, so Ceph never uses undeclared disks.
-    devicePathFilter: ^/dev/disk/by-aic/osd-[0-9]+$
-    # Derived from `fill`. Above this ratio, Ceph warns and cannot recover from the loss of the largest failure domain.
+    # Derived from `fill`. Above this ratio, Ceph warns that a disk is nearly full.
     nearFullRatio: 0.85
     backfillFullRatio: 0.9
     fullRatio: 0.95
     nodes:
     - name: infra-0-store-0
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
     - name: infra-0-store-1
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
     - name: infra-0-store-2
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
     - name: infra-1-store-0
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
     - name: infra-1-store-1
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
     - name: infra-1-store-2
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
     - name: infra-2-store-0
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
     - name: infra-2-store-1
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
     - name: infra-2-store-2
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
     - name: infra-3-store-0
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
     - name: infra-3-store-1
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
     - name: infra-3-store-2
+      devices:
+      - name: /dev/disk/by-aic/osd-0
+      - name: /dev/disk/by-aic/osd-1
+      - name: /dev/disk/by-aic/osd-2
+      - name: /dev/disk/by-aic/osd-3
+      - name: /dev/disk/by-aic/osd-4
+      - name: /dev/disk/by-aic/osd-5
+      - name: /dev/disk/by-aic/osd-6
+      - name: /dev/disk/by-aic/osd-7
+      - name: /dev/disk/by-aic/osd-8
+      - name: /dev/disk/by-aic/osd-9
   disruptionManagement:
     managePodBudgets: true
   # An administrator must decide when to remove an OSD.

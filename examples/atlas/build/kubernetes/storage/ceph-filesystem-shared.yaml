@@ -17,6 +17,7 @@ spec:
       requireSafeReplicaSize: true
     parameters:
       min_size: "2"
+    enableCrushUpdates: true
   dataPools:
   - name: data0
     failureDomain: rack
@@ -24,7 +25,9 @@ spec:
       size: 3
       requireSafeReplicaSize: true
     parameters:
+      bulk: "true"
       min_size: "2"
+    enableCrushUpdates: true
   # Keeps the data if this object is deleted.
   preserveFilesystemOnDelete: true
   metadataServer:
@@ -44,6 +47,7 @@ spec:
         - labelSelector:
             matchLabels:
               app: rook-ceph-mds
+              rook_file_system: shared
           topologyKey: topology.rook.io/rack
       tolerations:
       - key: aic.local/pool

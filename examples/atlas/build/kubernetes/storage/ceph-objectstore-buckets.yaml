@@ -17,12 +17,14 @@ spec:
       requireSafeReplicaSize: true
     parameters:
       min_size: "2"
+    enableCrushUpdates: true
   dataPool:
     failureDomain: host
     erasureCoded:
       dataChunks: 4
       codingChunks: 2
     parameters:
+      bulk: "true"
       min_size: "5"
   preservePoolsOnDelete: true
   gateway:
