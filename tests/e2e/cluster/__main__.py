@@ -9,6 +9,7 @@ import shutil
 from pathlib import Path
 
 import control_plane
+import patch_verdicts
 import patches
 import pod_security
 import ready_devices
@@ -176,7 +177,8 @@ def test_argo_waves():
 
 main(
     {
-        "patches": patches.test,
+        "kustomize-patches": patches.test,
+        "patches": patch_verdicts.test,
         "pod-security": pod_security.test,
         "ready-devices": ready_devices.test,
         "argo-waves": test_argo_waves,
