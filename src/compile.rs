@@ -9,7 +9,8 @@ use crate::base::source::CheckedFile;
 use crate::base::{Diagnostic, FileId, Report, Severity, SourceMap, Sources, parallel};
 use crate::design::Design;
 use crate::flows::Flows;
-use crate::lang::{Allowed, Counters, DeferredDrop, Lang, Options, Reference};
+use crate::lang::unknowns::DerivedDefaults;
+use crate::lang::{Allowed, Counters, DeferredDrop, Lang, Options, Reference, Value};
 use crate::manifests::Manifest;
 use crate::nodes::Nodes;
 use crate::nodes::attributes::{ClusterAttributes, PlanAttributes};
@@ -209,10 +210,8 @@ pub(crate) fn run(
     options: Options,
     request: Request,
 ) -> (Compilation, DeferredDrop) {
-    let trees = request.session.map(|session| &session.trees);
-    let lang = Lang::read_with(trees, sources, entry, options, request.references);
-    lang.elaborate_all();
-    let mut planned = Planned::new(&lang, entry, request);
+    let Evaluated { lang, design, parsed_lock } = evaluate(sources, entry, &options, request);
+    let mut planned = Planned::new(&lang, design, parsed_lock, request);
     let is_complete = !lang.has_errors();
     let mut report = Report::default();
     let rules = planned.diagnose(&lang, is_complete, &mut report);
@@ -227,6 +226,11 @@ pub(crate) fn run(
     if planned.topology.fabrics.iter().any(|fabric| fabric.fault.is_some()) {
         found.diagnostics.retain(|diagnostic| diagnostic.code != "AIC0122");
     }
+    // As an error, it would have ended the evaluation even for projects that may still build.
+    for unknown in found.diagnostics.iter_mut().filter(|own| own.code == lang::codes::UNKNOWN_VALUE)
+    {
+        unknown.severity = Severity::Error;
+    }
     found.extend(report.diagnostics);
     finished.counters.links = planned.topology.links.len();
     finished.counters.rules = rules;
@@ -234,6 +238,47 @@ pub(crate) fn run(
     compilation.entries = entries;
     compilation.select(Stage::Design, found, request.levels);
     (compilation, deferred_drop)
+}
+
+struct Evaluated<'a> {
+    lang: Lang<'a>,
+    design: Design,
+    parsed_lock: Option<ParsedLock>,
+}
+
+/// The longest chain of defaults that depend on each other.
+const MOST_ROUNDS: usize = 8;
+
+/// Builds the design, and repeats that until expressions have read the final defaults.
+fn evaluate<'a>(
+    sources: &'a dyn Sources,
+    entry: &str,
+    options: &Options,
+    request: Request<'a>,
+) -> Evaluated<'a> {
+    let trees = request.session.map(|session| &session.trees);
+    let evaluate_with = |defaults| {
+        let lang =
+            Lang::read_with(defaults, trees, sources, entry, options.clone(), request.references);
+        lang.elaborate_all();
+        let (design, parsed_lock) = read_design(&lang, entry, request);
+        Evaluated { lang, design, parsed_lock }
+    };
+
+    let mut defaults = DerivedDefaults::new();
+    for _ in 0..MOST_ROUNDS {
+        let evaluated = evaluate_with(defaults.clone());
+        let found = nodes::defaults::find(&evaluated.design, &evaluated.lang);
+        if found.keys().eq(defaults.keys())
+            && found.values().map(Value::text).eq(defaults.values().map(Value::text))
+        {
+            return evaluated;
+        }
+        defaults = found;
+    }
+
+    // A default depends on itself, so the expressions that read defaults are reported as unknown.
+    evaluate_with(DerivedDefaults::new())
 }
 
 /// A design and the derived data that the rules need.
@@ -248,9 +293,13 @@ struct Planned {
 }
 
 impl Planned {
-    fn new(lang: &Lang<'_>, entry: &str, request: Request) -> Self {
+    fn new(
+        lang: &Lang<'_>,
+        mut design: Design,
+        parsed_lock: Option<ParsedLock>,
+        request: Request,
+    ) -> Self {
         let Request { before, kubernetes, .. } = request;
-        let (mut design, parsed_lock) = read_design(lang, entry, request);
         kubernetes.inspect(|version| design.cluster.kubernetes = (*version).into());
         let topology = plan(&mut design, before);
         let design = Arc::new(design);

@@ -303,6 +303,7 @@ impl<'l> Builder<'_, 'l> {
 
         derive(&mut design, &self.default_pool());
         routing::apply_defaults(&mut design);
+        self.lang.set_positions(self.ids.take());
         design
     }
 

@@ -58,6 +58,8 @@ impl Defaults {
 
     /// The generation that deletes the `per_host` volumes of a job with its pods.
     pub(crate) const FREED_SCRATCH: Self = Self::Fifth;
+    /// Assertions read the defaults of unset fields.
+    pub(crate) const ASSERTED_DEFAULTS: Self = Self::Fifth;
 
     /// The generation used for a design without a lock file.
     pub const NEWEST: Self = Self::Fifth;

@@ -20,11 +20,13 @@ impl Lang<'_> {
         (self.modules.borrow().len() > 1).then(|| Env::module(1))
     }
 
-    /// Returns an unknown value. During a query, also records which value is missing.
+    /// Returns an unknown value, and records which value is missing.
     pub(super) fn record_missing(&self, describe: impl FnOnce() -> String) -> Value {
         if let Some(mut missing) = self.missing_values.take() {
             missing.extend(Some(describe()).filter(|new| !missing.contains(new)));
             self.missing_values.replace(Some(missing));
+        } else {
+            self.unknowns.missing.borrow_mut().push(describe());
         }
         Value::Unknown
     }

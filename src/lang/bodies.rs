@@ -49,7 +49,10 @@ impl Lang<'_> {
             match &item.kind {
                 ItemKind::Let { .. } => {}
                 ItemKind::If { condition, then, otherwise } => {
-                    match self.condition(condition, &env) {
+                    match self
+                        .require_known(condition.span, || self.condition(condition, &env))
+                        .as_bool()
+                    {
                         Some(true) => self.flatten(&then.items, &env, out),
                         Some(false) => self.flatten_body(otherwise.as_ref(), &env, out),
                         None => out.add_broken(item.span, &env),
@@ -78,7 +81,7 @@ impl Lang<'_> {
 
     /// Adds the items of the record in `..record`.
     fn spread(&self, record: &Expr, item: Span, env: &Env, out: &mut Flattened) {
-        match self.eval(record, env, None) {
+        match self.require_known(record.span, || self.eval(record, env, None)) {
             Value::Record(record) => {
                 out.layer += 1;
                 self.flatten(&record.items, &record.env, out);
@@ -103,20 +106,18 @@ impl Lang<'_> {
         env
     }
 
-    /// Evaluates a condition. Returns `None` if it is invalid or unknown.
-    pub(super) fn condition(&self, expr: &Expr, env: &Env) -> Option<bool> {
+    /// Evaluates a condition. The result is a boolean, unless it is invalid or unknown.
+    pub(super) fn condition(&self, expr: &Expr, env: &Env) -> Value {
         let want = Some(&Type::Bool);
         match self.interpret(self.eval(expr, env, want), expr, env, want) {
-            Value::Bool(b) => return Some(b),
-            value if value.is_quiet() => {}
-            other => self.error(fault::condition_not_bool(&other, expr.span)),
+            value @ (Value::Bool(_) | Value::Unknown | Value::Poison) => value,
+            other => self.poison(fault::condition_not_bool(&other, expr.span)),
         }
-        None
     }
 
     /// The values that a `for` loop iterates over.
     fn iterate(&self, expr: &Expr, env: &Env) -> Vec<Value> {
-        let value = self.eval(expr, env, None);
+        let value = self.require_known(expr.span, || self.eval(expr, env, None));
         if !self.spend_steps(value.length(), expr.span) {
             return Vec::new();
         }
@@ -129,7 +130,7 @@ impl Lang<'_> {
 
     /// Evaluates a count, which must be an integer from 0 to `MAX_ELEMENTS`.
     pub(super) fn count(&self, expr: &Expr, env: &Env) -> Option<i64> {
-        let n = self.eval_as(expr, env, &Type::Int).int()?;
+        let n = self.eval_written(expr, env, &Type::Int).int()?;
         if !(0..=MAX_ELEMENTS).contains(&n) {
             self.error(fault::count_out_of_bounds(n, MAX_ELEMENTS, expr.span));
             return None;

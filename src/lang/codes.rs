@@ -2,11 +2,12 @@
 //! the rules.
 
 /// The source could not be parsed.
-pub(super) const SYNTAX_ERROR: &str = "AIC0001";
+pub(crate) const SYNTAX_ERROR: &str = "AIC0001";
 pub(super) const UNKNOWN_NAME: &str = "AIC0101";
 pub(super) const UNKNOWN_MEMBER: &str = "AIC0103";
 /// An assert in the design failed. The user provides the message.
 pub(super) const ASSERT: &str = "AIC0120";
+pub(crate) const UNKNOWN_VALUE: &str = "AIC0123";
 
 /// Each language diagnostic code with its description.
 pub const LANGUAGE: &[(&str, &str)] = &[
@@ -53,6 +54,11 @@ pub const LANGUAGE: &[(&str, &str)] = &[
     (ASSERT, "An assert in the design failed."),
     ("AIC0121", "An `@allow` does not suppress any diagnostic."),
     ("AIC0122", "An assert is not checked, because it depends on an unknown value."),
+    (
+        UNKNOWN_VALUE,
+        "A field, count or condition reads a value that is not set, such as an address that \
+        only the plan assigns. Declare that value.",
+    ),
     (
         "AIC0201",
         "A unit is unknown, a field is written as a group, or a group is written as a field.",

@@ -59,7 +59,7 @@ impl Lang<'_> {
                 (key.text.clone(), Value::Word("null".into()))
             }
             ItemKind::Field { key, value } => {
-                (key.text.clone(), self.eval_as(value, &entry.env, &Type::Data))
+                (key.text.clone(), self.eval_written(value, &entry.env, &Type::Data))
             }
             ItemKind::Block(block)
                 if block.label.is_none() && block.model.is_none() && block.count.is_none() =>

@@ -67,9 +67,9 @@ impl Lang<'_> {
             }
             ExprKind::Group(inner) => self.eval(inner, env, want.filter(|ty| !takes_word(ty))),
             ExprKind::Choose(condition, then, otherwise) => match self.condition(condition, env) {
-                Some(true) => self.eval(then, env, want),
-                Some(false) => self.eval(otherwise, env, want),
-                None => Value::Poison,
+                Value::Bool(true) => self.eval(then, env, want),
+                Value::Bool(false) => self.eval(otherwise, env, want),
+                unresolved => unresolved,
             },
             ExprKind::Unary(operator, value) => self.unary(*operator, value, expr.span, env),
             ExprKind::Binary(operator, a, b, op_span) => {

@@ -34,7 +34,7 @@ impl Lang<'_> {
 
     /// Evaluates `key = expression` and records the value for editor hovers on the key.
     fn slot_value(&self, slot: &Slot, expr: &Expr, env: &Env) -> Value {
-        let value = self.check_bounds(self.eval_as(expr, env, &slot.field.ty), slot);
+        let value = self.check_bounds(self.eval_written(expr, env, &slot.field.ty), slot);
         let key = Span { end: slot.span.start + slot.field.name.len() as u32, ..slot.span };
         self.add_reference(key, None, || Meaning::Field(slot.field, value.text()));
         value
@@ -64,7 +64,7 @@ impl Lang<'_> {
         for entry in entries {
             match &entry.item().kind {
                 ItemKind::Field { key, value } => {
-                    let value = self.eval_as(value, &entry.env, element);
+                    let value = self.eval_written(value, &entry.env, element);
                     set(&mut map, &key.text, value);
                 }
                 ItemKind::Broken { .. } => {}

@@ -40,6 +40,7 @@ pub mod systems;
 mod tables;
 mod texts;
 mod types;
+pub(crate) mod unknowns;
 mod unused;
 mod uses;
 pub mod value;
@@ -177,6 +178,7 @@ pub struct Lang<'a> {
     data_depth: Cell<u32>,
     /// The unset values that the current query has tried to read.
     missing_values: RefCell<Option<Vec<String>>>,
+    unknowns: unknowns::Unknowns,
     /// The modules that contain `use std`.
     std_importers: RefCell<Vec<usize>>,
     calls: RefCell<Vec<Span>>,
@@ -224,11 +226,12 @@ impl<'a> Lang<'a> {
         options: Options,
         record_references: bool,
     ) -> Self {
-        Self::read_with(None, sources, entry, options, record_references)
+        Self::read_with(Default::default(), None, sources, entry, options, record_references)
     }
 
     /// Like [`Lang::read`], but parses only what has changed since `trees` were last used.
     pub(crate) fn read_with(
+        defaults: unknowns::DerivedDefaults,
         trees: Option<&'a Trees>,
         sources: &'a dyn Sources,
         entry: &str,
@@ -272,6 +275,7 @@ impl<'a> Lang<'a> {
             is_cut_short: Cell::default(),
             data_depth: Cell::default(),
             missing_values: RefCell::default(),
+            unknowns: unknowns::Unknowns::new(defaults),
             std_importers: RefCell::default(),
         };
         lang.load_entry(entry);

@@ -138,12 +138,12 @@ impl Lang<'_> {
     /// Evaluates `a and b` or `a or b`. An operand equal to `decisive` determines the result.
     fn logical(&self, a: &Expr, b: &Expr, decisive: bool, env: &Env) -> Value {
         match self.condition(a, env) {
-            Some(left) if left == decisive => Value::Bool(left),
-            Some(_) => self.condition(b, env).map_or(Value::Unknown, Value::Bool),
+            Value::Bool(left) if left == decisive => Value::Bool(left),
+            Value::Bool(_) => self.condition(b, env),
             // The other side may still decide: `false and unknown` is false.
-            None => match self.condition(b, env) {
-                Some(right) if right == decisive => Value::Bool(right),
-                _ => Value::Unknown,
+            unresolved => match self.condition(b, env) {
+                Value::Bool(right) if right == decisive => Value::Bool(right),
+                _ => unresolved,
             },
         }
     }

@@ -293,8 +293,8 @@ fn entities_in(list: &[Value]) -> Vec<Entity> {
 
 /// Merges the member values of several entities. Selections and lists are concatenated.
 fn merge_values(values: Vec<Value>) -> Value {
-    if values.iter().any(Value::is_quiet) {
-        return Value::Unknown;
+    if let Some(unresolved) = super::value::first_unresolved(&values) {
+        return unresolved;
     }
     if values.iter().all(|value| matches!(value, Value::Selection(_))) {
         return Value::from_selection(Selection::list(entities_in(&values)));

@@ -95,8 +95,13 @@ impl Lang<'_> {
         oracle.attribute(kind, self.position(id)?, planned, name)
     }
 
+    /// Records the row of each declaration in the design, which sorts some kinds by name.
+    pub(crate) fn set_positions(&self, rows: FxHashMap<ObjectId, usize>) {
+        self.positions.get_or_init(|| rows);
+    }
+
     /// The index of a declaration among the declarations of its kind.
-    fn position(&self, id: ObjectId) -> Option<usize> {
+    pub(crate) fn position(&self, id: ObjectId) -> Option<usize> {
         // All declarations are known by now.
         self.positions.get_or_init(|| self.all_positions()).get(&id).copied()
     }

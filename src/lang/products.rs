@@ -46,7 +46,7 @@ impl Lang<'_> {
             span: base.span.to(member.span),
             kind: Rc::new(ExprKind::Member(base, member.clone())),
         });
-        self.eval_as(&expr, env, &Type::Product(kind)).product().ok_or(())
+        self.eval_written(&expr, env, &Type::Product(kind)).product().ok_or(())
     }
 
     /// Builds and caches the product of a declaration.

@@ -176,12 +176,14 @@ impl Lang<'_> {
     /// The default of an unset derived field, if it is known at this stage.
     fn derived_field(&self, object: &Object, name: &str, span: Span) -> Value {
         match (object.shape.name, name) {
-            (kinds::HOST, "hostname") => Value::Text(object.hyphenated.as_str().into()),
-            (kinds::HOST | kinds::RACK, "height" | "power" | "weight") => {
+            (kinds::HOST | "switch", "hostname") => Value::Text(object.hyphenated.as_str().into()),
+            (kinds::HOST | kinds::RACK | "switch", "height" | "power" | "weight")
+                if object.product.is_some() =>
+            {
                 self.product_value(object.product.as_deref(), name)
             }
             _ if self.oracle.borrow().is_some() => self.planned_value(object.id, None, name, span),
-            _ => Value::Unknown,
+            _ => self.unset_field(object, name),
         }
     }
 
@@ -218,11 +220,14 @@ impl Lang<'_> {
         let node = self.node_of(id);
         let Some((_, group)) = node.groups.get(part as usize) else { return Step::Missing };
         let Some(field) = group.known_field(name) else { return Step::Missing };
-        Step::Value(if field.need == Need::Computed {
-            let path = format!("{}.{name}", group.label.as_deref().unwrap_or(""));
-            self.planned_value(id, None, &path, span)
-        } else {
-            self.field(group, name).unwrap_or(Value::Unknown)
+
+        let path = format!("{}.{name}", group.label.as_deref().unwrap_or(""));
+        Step::Value(match self.field(group, name) {
+            Some(value) => value,
+            None if field.need == Need::Computed || self.oracle.borrow().is_some() => {
+                self.planned_value(id, None, &path, span)
+            }
+            None => self.unset_field(&self.object(id), &path),
         })
     }
 }

@@ -208,7 +208,15 @@ impl Lang<'_> {
     }
 
     fn link_end(&self, expr: &Expr, env: &Env) -> Vec<u16> {
-        let values = match self.eval(expr, env, None) {
+        // An inherited link can name devices that this system has removed.
+        let evaluate = || self.eval(expr, env, None);
+        let value = if self.in_inherited_link.get() {
+            evaluate()
+        } else {
+            self.require_known(expr.span, evaluate)
+        };
+
+        let values = match value {
             Value::List(list) => list.to_vec(),
             single => vec![single],
         };

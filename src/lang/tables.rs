@@ -198,7 +198,7 @@ impl Lang<'_> {
         );
         let ItemKind::Spread(string) = &file.items.first()?.kind else { return None };
         let (Value::Text(text), ExprKind::Text(pieces)) =
-            (self.eval(string, env, None), &*string.kind)
+            (self.require_known(label.span, || self.eval(string, env, None)), &*string.kind)
         else {
             return None;
         };

@@ -85,7 +85,7 @@ impl Lang<'_> {
     fn host_parameter(&self, entries: &[Entry], name: &str, ty: &Type) -> Option<Value> {
         entries.iter().rev().find_map(|entry| match &entry.item().kind {
             ItemKind::Field { key, value } if &*key.text == name => {
-                Some(self.eval_as(value, &entry.env, ty))
+                Some(self.eval_written(value, &entry.env, ty))
             }
             _ => None,
         })

@@ -115,7 +115,7 @@ impl Attributes for PlanAttributes {
         element: Option<(Planned, u32)>,
         name: &str,
     ) -> Option<Attribute> {
-        match kind {
+        let planned = match kind {
             "fabric" => self.fabric(Id::new(index), element, name),
             "storage" => self.storage(Id::new(index), name),
             "workload" => self.training(self.design.workloads.get(Id::new(index))?, name),
@@ -125,7 +125,16 @@ impl Attributes for PlanAttributes {
             }
             "pool" if name == "allocatable" => self.allocatable(Id::new(index)),
             _ => None,
+        };
+
+        // The assertions of a deployed design must keep their verdicts.
+        if planned.is_some()
+            || element.is_some()
+            || !self.design.lock.has(crate::design::Defaults::ASSERTED_DEFAULTS)
+        {
+            return planned;
         }
+        super::defaults::of_field(&self.design, kind, index, name).map(Attribute::Value)
     }
 }
 

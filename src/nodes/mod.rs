@@ -4,6 +4,7 @@
 pub mod admission;
 pub mod attributes;
 pub mod collectives;
+pub(crate) mod defaults;
 pub(crate) mod failures;
 pub(crate) mod filter;
 pub mod levels;

@@ -8,3 +8,4 @@ pub mod grammar;
 pub mod library;
 mod mistakes;
 pub mod policies;
+mod unknown_values;

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::{Catalogued, Existing, Operator, Wave, for_storage, spread_replicas};
 use crate::addons::Context;
+use crate::design::disks::SPARE_GIB;
 use crate::design::{Design, Pool, PoolId, Provisioner, Raid, Storage};
 use crate::nodes::selector;
 use crate::objects::kinds::openshift::{DeviceClass, LVMCluster, LvmClusterSpec, LvmStorage};
@@ -50,7 +51,7 @@ fn pools<'a>(c: &'a Context, storage: &Storage) -> impl Iterator<Item = (PoolId,
 
 fn class(design: &Design, pool: PoolId, storage: &Storage, default: bool) -> Value {
     let mut class = json!({
-        "name": storage.name, "volume-group": storage.name, "default": default, "spare-gb": crate::design::disks::SPARE_GIB
+        "name": storage.name, "volume-group": storage.name, "default": default, "spare-gb": SPARE_GIB
     });
     if storage.local().is_some_and(|local| local.raid == Raid::Raid0) {
         // LVM refuses more stripes than a host has disks.
