@@ -195,8 +195,8 @@ impl Diagnostic {
         self
     }
 
-    /// Adds a safe fix that replaces one span. Safe fixes preserve meaning: for example, they round
-    /// to a supported value or delete a line that has no effect.
+    /// Adds a safe fix that replaces one span. Safe fixes preserve meaning: for example, they
+    /// correct punctuation or delete a line that has no effect.
     #[must_use]
     pub fn repair(mut self, span: impl Into<Option<Span>>, text: impl Into<String>) -> Self {
         let (Some(span), text) = (span.into(), text.into()) else { return self };

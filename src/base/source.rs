@@ -65,6 +65,8 @@ impl Source {
 #[derive(Debug, Default)]
 pub struct SourceMap {
     files: Vec<Source>,
+    /// The written values that are not literals.
+    pub(crate) expressions: std::collections::BTreeSet<Span>,
     /// Strings that source excerpts must not show.
     pub(crate) credentials: Vec<String>,
     /// The texts without `credentials`, once they were needed.

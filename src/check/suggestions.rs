@@ -14,8 +14,12 @@ use crate::rules::levels::Levels;
 /// The most edits that one check compiles.
 const MOST_TRIALS: usize = 24;
 
-/// Limits the number of trials times the number of hosts, workloads and objects in manifests.
+/// Limits the number of trials times the work of one, which is measured in hosts.
 const BUDGET: usize = 8_000;
+
+/// The work of the rules and the placement for one declaration or object.
+const PER_DECLARATION: usize = 24;
+const EXPRESSIONS_PER_HOST: usize = 16;
 
 /// The inputs of a compilation, so that it can be repeated after an edit.
 pub(crate) struct Inputs<'a> {
@@ -56,7 +60,14 @@ impl Compilation {
         }
 
         let objects: usize = self.manifests.iter().map(|manifest| manifest.objects.len()).sum();
-        let size = self.design.hosts.len() + self.design.workloads.len() + objects;
+        let design = &self.design;
+        let declarations = design.workloads.len()
+            + design.queues.len()
+            + design.volumes.len()
+            + design.pools.len();
+        let size = design.hosts.len()
+            + (declarations + objects) * PER_DECLARATION
+            + self.counters.expressions / EXPRESSIONS_PER_HOST;
         let mut left = MOST_TRIALS.min(BUDGET / size.max(1));
 
         for index in 0..self.diagnostics.len() {

@@ -1,6 +1,6 @@
 //! `aic check --fix`: applies suggested fixes until none remain.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::ValueEnum;
 use similar::DiffableStr as _;
@@ -8,8 +8,9 @@ use similar::udiff::UnifiedHunkHeader;
 
 use super::options::check;
 use super::{CompileArgs, print_line};
+use crate::Compilation;
 use crate::base::diagnostic::edits_of;
-use crate::base::{Changed, Sources as _};
+use crate::base::{Changed, Fix, Sources as _};
 use crate::project::Target;
 
 /// Selects the fixes to apply.
@@ -43,24 +44,50 @@ pub fn apply(
     Ok(applied)
 }
 
-/// Applies fixes until none remain. Returns the number of edits.
+/// Applies fixes until none remain, or a round solves nothing. Returns the number of edits.
 fn apply_until_stable(
     edited: &mut Changed,
     target: &Target,
     common: &CompileArgs,
     fixes: Fixes,
 ) -> Result<usize, String> {
+    let is_wanted = |fix: &Fix| fix.safe || fixes == Fixes::All;
     let mut applied = 0;
+    let mut before = check(edited, target, common)?.compilation;
+    let mut known = BTreeSet::from([problems(&before)]);
+
     for _ in 0..MAX_ROUNDS {
-        let compilation = check(edited, target, common)?.compilation;
-        let edits = edits_of(&compilation.diagnostics, |fix| fix.safe || fixes == Fixes::All);
+        let edits = edits_of(&before.diagnostics, is_wanted);
         if edits.is_empty() {
             break;
         }
-        applied += edits.len();
-        edited.edit(&compilation.sources, edits);
+
+        let (count, kept) = (edits.len(), edited.texts.clone());
+        edited.edit(&before.sources, edits);
+        let after = check(edited, target, common)?.compilation;
+
+        // Two fixes can also undo each other.
+        let left = problems(&after);
+        let solves_one =
+            problems(&before).iter().any(|(problem, count)| left.get(problem) < Some(count));
+        if !solves_one || !known.insert(left) {
+            edited.texts = kept;
+            break;
+        }
+        applied += count;
+        before = after;
     }
     Ok(applied)
+}
+
+/// Counts the diagnostics by their text and the source that they mark.
+fn problems(c: &Compilation) -> BTreeMap<[String; 2], usize> {
+    let mut counts = BTreeMap::new();
+    for found in &c.diagnostics {
+        let marked = String::from_iter(found.labels.iter().map(|label| c.sources.text(label.span)));
+        *counts.entry([found.message.clone(), marked]).or_default() += 1;
+    }
+    counts
 }
 
 /// Prints a unified diff, like `diff -u`.

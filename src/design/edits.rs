@@ -11,7 +11,6 @@ pub(crate) struct Edit<'a> {
     at: &'a Origin,
     changes: Vec<Change>,
     remark: Option<String>,
-    is_safe: bool,
 }
 
 struct Change {
@@ -53,7 +52,6 @@ impl Origin {
             at: self,
             changes: vec![Change { path: path.into(), groups: self.groups_around(path), action }],
             remark: None,
-            is_safe: false,
         }
     }
 
@@ -169,15 +167,6 @@ impl Edit<'_> {
         Self { remark: Some(remark.into()), ..self }
     }
 
-    /// Lets `aic check --fix` replace a written value without being asked for all fixes.
-    #[must_use]
-    pub fn safe(self) -> Self {
-        Self {
-            is_safe: self.changes.iter().all(|change| self.at.set(&change.path).is_some()),
-            ..self
-        }
-    }
-
     /// The instruction. `names_declaration` adds where it applies.
     pub fn title(&self, names_declaration: bool) -> String {
         let is_manifest = self.at.manifest_kind.is_some();
@@ -240,7 +229,7 @@ impl Diagnostic {
 
         if edit.at.manifest_kind.is_none() && edit.at.head != Span::default() {
             let edits = edit.replacements();
-            self.fixes.push(Fix { title: title.clone(), edits, safe: edit.is_safe });
+            self.fixes.push(Fix { title: title.clone(), edits, safe: false });
         }
         self.or(title)
     }

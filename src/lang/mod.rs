@@ -21,6 +21,7 @@ mod groups;
 mod indexes;
 mod kinds;
 mod lazy;
+mod literals;
 mod members;
 mod modules;
 mod names;
@@ -179,6 +180,8 @@ pub struct Lang<'a> {
     /// The unset values that the current query has tried to read.
     missing_values: RefCell<Option<Vec<String>>>,
     unknowns: unknowns::Unknowns,
+    /// The written values that are not literals.
+    expressions: RefCell<BTreeSet<Span>>,
     /// The modules that contain `use std`.
     std_importers: RefCell<Vec<usize>>,
     calls: RefCell<Vec<Span>>,
@@ -275,6 +278,7 @@ impl<'a> Lang<'a> {
             is_cut_short: Cell::default(),
             data_depth: Cell::default(),
             missing_values: RefCell::default(),
+            expressions: RefCell::default(),
             unknowns: unknowns::Unknowns::new(defaults),
             std_importers: RefCell::default(),
         };
@@ -330,6 +334,7 @@ impl<'a> Lang<'a> {
         self.refer_imports();
         let answers = self.options.ask.iter().map(|text| self.eval_query(text)).collect();
         self.report_unused();
+        self.map.borrow_mut().expressions = self.expressions.take();
         Finished {
             map: self.map.into_inner(),
             report: self.report.into_inner(),

@@ -64,7 +64,7 @@ fn declarations(cx: &Context, diagnostic: &Diagnostic) -> Vec<Span> {
     out
 }
 
-fn origins(design: &Design) -> impl Iterator<Item = &Origin> {
+pub(super) fn origins(design: &Design) -> impl Iterator<Item = &Origin> {
     let racks = design.racks.iter().map(|x| &x.at);
     racks
         .chain(design.hosts.iter().map(|x| &x.at))

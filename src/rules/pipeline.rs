@@ -1,6 +1,7 @@
 //! Decides which diagnostics are reported, and with which severity. All commands and the language
 //! server pass their diagnostics through [`select`].
 
+mod edits;
 mod files;
 mod layout;
 mod placeholders;
@@ -63,6 +64,7 @@ pub(crate) fn select(
     let spans = found.diagnostics.iter_mut().flat_map(Diagnostic::places_mut);
     spans.filter(|_| stage == Stage::Design).for_each(|span| *span = sources.whole(*span));
     layout::fit(sources, &mut found.diagnostics);
+    edits::withdraw(cx.design, sources, &mut found.diagnostics);
     let mut selected = if stage == Stage::Design { found.finish() } else { found.diagnostics };
     levels.inspect(|levels| levels.apply(&mut selected));
 

@@ -1,6 +1,7 @@
 //! The command line.
 
 pub mod commands;
+mod fixes;
 pub mod new_user;
 mod projects;
 mod sizing;

@@ -94,7 +94,9 @@ fn an_unknown_value_is_reported_in_every_construct() {
 #[test]
 fn expressions_read_defaults_through_each_other() {
     let text = r#"
-workload web : service { ..small, args = ["db.{db.namespace}", "{network.lan.gateway}", "{api.namespace}-{db.gpus}"] }
+workload web : service {
+  ..small, args = ["db.{db.namespace}", "{network.lan.gateway}", "{api.namespace}-{db.gpus}"]
+}
 workload api : service { ..small, namespace = "{web.namespace}-api" }
 assert db.namespace == "db"
 "#;

@@ -51,7 +51,8 @@ fn pools<'a>(c: &'a Context, storage: &Storage) -> impl Iterator<Item = (PoolId,
 
 fn class(design: &Design, pool: PoolId, storage: &Storage, default: bool) -> Value {
     let mut class = json!({
-        "name": storage.name, "volume-group": storage.name, "default": default, "spare-gb": SPARE_GIB
+        "name": storage.name, "volume-group": storage.name, "default": default,
+        "spare-gb": SPARE_GIB
     });
     if storage.local().is_some_and(|local| local.raid == Raid::Raid0) {
         // LVM refuses more stripes than a host has disks.

@@ -30,7 +30,7 @@ fn exceeds_fabric_mtu(network: &Network, fabric: &Fabric) -> Diagnostic {
     ))
     .at(network.at.field("mtu"), format!("{mtu} bytes"))
     .at(fabric.at.field("mtu"), format!("{max} bytes"))
-    .suggest(network.at.edit("mtu", max).safe())
+    .suggest(network.at.edit("mtu", max))
 }
 
 fn check_pods(design: &Design) -> Option<Diagnostic> {
@@ -62,5 +62,5 @@ fn message(pods: &Pods, network: &Network, mtu: i64) -> String {
 }
 
 fn with_mtu_fix(diagnostic: Diagnostic, design: &Design, mtu: i64) -> Diagnostic {
-    diagnostic.suggest(design.cluster.at.edit("pods.mtu", mtu).safe())
+    diagnostic.suggest(design.cluster.at.edit("pods.mtu", mtu))
 }

@@ -129,7 +129,7 @@ impl<'a> Etcd<'a> {
         let at = &self.control_plane.at;
         RULE.diagnostic(format!("the etcd quota is {quota}, but the recommended maximum is 8GiB"))
             .at(at.field("etcd.quota"), "here")
-            .suggest(at.edit("etcd.quota", "8GiB").safe())
+            .suggest(at.edit("etcd.quota", "8GiB"))
     }
 
     fn quota_too_small(&self) -> Diagnostic {

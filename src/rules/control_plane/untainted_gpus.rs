@@ -37,9 +37,6 @@ fn missing_taint(pool: &Pool, other: &Pool) -> Diagnostic {
     .at(other.at.head, "pods without GPUs can run here")
     .why("other pods can use up a node's CPU and memory, which leaves its GPUs idle")
     .suggest(
-        pool.at
-            .edit("taint", true)
-            .safe()
-            .noting("generated workloads in the pool get the toleration"),
+        pool.at.edit("taint", true).noting("generated workloads in the pool get the toleration"),
     )
 }

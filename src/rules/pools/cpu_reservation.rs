@@ -35,7 +35,7 @@ fn nothing_reserved(pool: &Pool) -> Diagnostic {
         "the kubelet does not start: the static policy requires a CPU reservation greater than \
             zero",
     )
-    .suggest(pool.at.edit("cpu.reserved_cores", 8).safe())
+    .suggest(pool.at.edit("cpu.reserved_cores", 8))
 }
 
 fn over_reserved(cx: &Context, pool: &Pool) -> Option<Diagnostic> {

@@ -47,5 +47,5 @@ fn diagnostic(pool: &Pool, key: &str, pages: &HugePages, system: &System) -> Dia
 }
 
 fn with_count_fix(diagnostic: Diagnostic, pool: &Pool, key: &str, count: i64) -> Diagnostic {
-    diagnostic.suggest(pool.at.edit(&format!("{key}.count"), count).safe())
+    diagnostic.suggest(pool.at.edit(&format!("{key}.count"), count))
 }

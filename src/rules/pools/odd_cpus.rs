@@ -74,6 +74,6 @@ impl Pods<'_> {
 
     fn with_whole_cores(&self, diagnostic: Diagnostic) -> Diagnostic {
         let rounded = self.cpus() + self.threads - self.cpus() % self.threads;
-        diagnostic.suggest(self.workload.at.edit(&self.field(), rounded).safe())
+        diagnostic.suggest(self.workload.at.edit(&self.field(), rounded))
     }
 }

@@ -46,5 +46,5 @@ fn diagnostic(workload: &Workload, pool: &Pool, threads: i64) -> Diagnostic {
 
 fn with_whole_cores(diagnostic: Diagnostic, workload: &Workload) -> Diagnostic {
     let cpus = workload.cpu + 1;
-    diagnostic.suggest(workload.at.edit("cpu", cpus).safe())
+    diagnostic.suggest(workload.at.edit("cpu", cpus))
 }

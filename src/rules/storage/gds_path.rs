@@ -120,7 +120,7 @@ fn no_path(storage: &Storage) -> Diagnostic {
     .at(storage.at.field("gds"), "enabled here")
     .at(storage.at.head, "unsupported file system")
     .why("I/O through cuFile fails, because the bundle disables its compatibility mode")
-    .suggest(storage.at.edit("gds", false).safe().noting(
+    .suggest(storage.at.edit("gds", false).noting(
         "the file system itself must support GPUDirect Storage, even if it uses NVMe \
             or RDMA",
     ))

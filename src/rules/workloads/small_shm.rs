@@ -72,7 +72,7 @@ fn too_small(workload: &Workload, shm: Quantity, at: Span, gpus: i64) -> Diagnos
             with a bus error",
         )
         .help(format!("set {setting}"))
-        .repair(workload.at.set("shm="), size.to_string())
+        .fix(workload.at.set("shm="), size.to_string())
 }
 
 fn half_of_memory(workload: &Workload) -> Quantity {

@@ -109,6 +109,14 @@ impl<'a> Trials<'a> {
         let mut options = self.options.clone();
         options.set.push((name.into(), "1".into()));
         let c = self.run(options)?;
+        if let Some(error) =
+            c.diagnostics.iter().find(|found| found.code == crate::lang::codes::SYNTAX_ERROR)
+        {
+            let place =
+                error.span().map_or_else(|| self.target.entry.clone(), |at| c.sources.location(at));
+            return Err(format!("{place}: {}", error.message));
+        }
+
         let is_at_setting = |span: Span| c.sources.get(span.file).name == format!("--set {name}");
         match c.diagnostics.iter().find(|found| found.span().is_some_and(is_at_setting)) {
             Some(found) => Err(format!("`--minimize {name}`: {}", found.message)),

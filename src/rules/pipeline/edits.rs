@@ -1,0 +1,124 @@
+//! Withdraws the fixes that would damage a design. Their help text stays.
+
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::base::{Diagnostic, FileId, Fix, SourceMap, Span};
+use crate::design::Design;
+use crate::rules::consequences::origins;
+use crate::syntax;
+
+/// A file with syntax errors is parsed once for each fix, so only this many are offered.
+const MOST_REPARSES: usize = 50;
+
+pub(super) fn withdraw(design: &Design, sources: &SourceMap, diagnostics: &mut [Diagnostic]) {
+    let shared = LazyCell::new(|| shared_text(design));
+    let mut files = BTreeMap::new();
+
+    for diagnostic in diagnostics {
+        // The language corrects spellings. A rule computes a value for one instance.
+        if crate::rules::find(diagnostic.code).is_some() {
+            let is_protected =
+                |at: Span| overlaps(&sources.expressions, at) || overlaps(&shared, at);
+            diagnostic.fixes.retain(|fix| !fix.edits.iter().any(|(at, _)| is_protected(*at)));
+        }
+
+        // The parser has already continued with the result of a safe fix.
+        diagnostic.fixes.retain(|fix| {
+            let Some((at, _)) = fix.edits.first().filter(|_| !fix.safe) else { return true };
+            let source = sources.get(at.file);
+            !source.name.ends_with(".aic")
+                || files
+                    .entry(at.file)
+                    .or_insert_with(|| Parsed::new(at.file, &source.text))
+                    .accepts(fix)
+        });
+    }
+}
+
+/// The declarations in loops, and the fields of records that several declarations spread. An array
+/// is one declaration.
+fn shared_text(design: &Design) -> BTreeSet<Span> {
+    let mut owners = BTreeMap::new();
+    let mut known = BTreeSet::new();
+    let mut shared = BTreeSet::new();
+
+    for at in origins(design).chain(design.gateways.iter().map(|gateway| &gateway.at)) {
+        let name = String::from_iter(at.source.split(['[', ']']).step_by(2));
+        if !known.insert(name) {
+            continue;
+        }
+
+        // A declaration without a body gets one after its end.
+        let whole = Span { end: at.whole.end + 1, ..at.whole };
+        let spread = at.fields.values().filter(|field| !whole.touches(field.file, field.start));
+        for span in spread.chain([&whole]) {
+            if *owners.entry(*span).or_insert(known.len()) != known.len() {
+                shared.insert(*span);
+            }
+        }
+    }
+    shared
+}
+
+fn overlaps(spans: &BTreeSet<Span>, edit: Span) -> bool {
+    let [first, last] = [0, edit.end].map(|start| Span { start, end: 0, ..edit });
+    spans.range(first..last).rev().any(|span| edit.start < span.end)
+}
+
+struct Parsed<'a> {
+    file: FileId,
+    text: &'a str,
+    items: Vec<Span>,
+    errors: usize,
+    reparses: usize,
+}
+
+impl<'a> Parsed<'a> {
+    fn new(file: FileId, text: &'a str) -> Self {
+        let (tree, errors) = syntax::parse(file, text);
+        let items = tree.items.iter().map(|item| item.span).collect();
+        Self { file, text, items, errors: errors.len(), reparses: 0 }
+    }
+
+    /// Whether the edited lines parse, and the file gets no more syntax errors.
+    fn accepts(&mut self, fix: &Fix) -> bool {
+        let edits = Vec::from_iter(fix.edits.iter().filter(|(at, _)| at.file == self.file));
+        let changed = edits.iter().fold(edits[0].0, |all, (at, _)| all.to(*at));
+
+        let mut part = 0..self.text.len();
+        if self.errors == 0 {
+            let before = self.items.partition_point(|item| item.end < changed.start);
+            let last = self.items.partition_point(|item| item.end < changed.end);
+            part.start = self.items[..before].last().map_or(0, |item| item.start as usize);
+            part.end = self.items.get(last).map_or(part.end, |item| item.end as usize);
+        } else if self.reparses == MOST_REPARSES {
+            return false;
+        } else {
+            self.reparses += 1;
+        }
+
+        let Some(text) = self.edited(part, &edits) else { return false };
+        let (_, errors) = syntax::parse(self.file, &text);
+        errors.is_empty()
+            || errors.len() < self.errors
+            || errors.len() == self.errors && !has_error_on_line(&text, &errors, changed.start)
+    }
+
+    /// `None` if the edits overlap.
+    fn edited(&self, part: std::ops::Range<usize>, edits: &[&(Span, String)]) -> Option<String> {
+        let (mut text, mut copied) = (String::new(), part.start);
+        for (at, new) in edits {
+            text.extend([self.text.get(copied..at.start as usize)?, new]);
+            copied = at.end as usize;
+        }
+        Some(text + self.text.get(copied..part.end)?)
+    }
+}
+
+fn has_error_on_line(text: &str, errors: &[Diagnostic], offset: u32) -> bool {
+    errors.iter().filter_map(Diagnostic::span).any(|at| {
+        let between = at.start.min(offset) as usize..at.start.max(offset) as usize;
+        text.get(between).is_some_and(|between| !between.contains('\n'))
+    })
+}
