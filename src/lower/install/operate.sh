@@ -23,6 +23,13 @@
 #   forget HOST                  Delete the Node of a host that has left, and is off or reset.
 #   replace HOST...              Remove the etcd members and Nodes of hosts that are down.
 #   drop-members HOST...         Remove those of the etcd members that are down.
+#   ceph-monitors                Replace Ceph monitors that share a rack, if there is a rack for each monitor.
+#   ceph-move HOST...            Move the hosts in the CRUSH map to the racks and zones of their Node labels.
+#   ceph-osds HOST=COUNT...      Make Rook look for new disks, and wait until each host has COUNT running OSDs.
+#   ceph-clean                   Wait until Rook has applied its objects, and all placement groups are clean.
+#   ceph-evacuate-disks HOST NAME...  Move the data off disks. NAME is a name in /dev/disk/by-aic, or osd.ID.
+#   ceph-purge-disks HOST        Delete the host's OSDs that have the CRUSH weight 0. Pull their disks first.
+#   ceph-recover HOST...         Mark the OSDs of lost hosts as out, and wait until Ceph serves all data.
 #   refused                      List the workloads that the bundle's admission policy would refuse.
 #   stop-jobs NAMESPACE [QUEUE]  Delete all jobs and pods of a namespace, or the jobs of one queue in it.
 # shellcheck disable=SC2016 # The containers expand their own variables.
@@ -33,6 +40,7 @@ mark=aic.local/drained-at-boot
 restarting=aic.local/restarting-driver
 fence=node.kubernetes.io/out-of-service
 drivers=app.kubernetes.io/component=nvidia-driver
+monitor_labels='app=rook-ceph-mon,!mon_canary'
 
 fail() {
   echo "operate.sh: $*" >&2
@@ -373,6 +381,220 @@ forget_data() {
     done
   done
 }
+
+# Changes to Ceph
+
+# in_ceph COMMAND...: runs the command for each namespace that has a CephCluster.
+in_ceph() {
+  rooks=$(namespaces cephclusters.ceph.rook.io)
+  for rook in $rooks; do
+    "$@"
+  done
+}
+
+# rook_has_applied KINDS
+rook_has_applied() {
+  states=$(rows '{.kind}/{.metadata.name} {.metadata.generation} {.status.observedGeneration} {.status.phase}' "$1" -n "$rook")
+  late=$(echo "$states" | awk 'NF && ($2 != $3 || $4 != "Ready") { printf " %s", $1 }')
+  [ -z "$late" ] || not_yet "Rook has not applied$late; see the log of $rook/rook-ceph-operator"
+}
+
+# groups_are STATE: whether all placement groups have the state.
+groups_are() {
+  summary=$(ceph pg stat)
+  others=$(echo "${summary%%;*}" | awk -v state="$1" 'BEGIN { RS = "[:,]" } NR > 1 && ($2 !~ state || $2 ~ /stale/) { printf " %s", $2 }')
+  [ -z "$others" ] || not_yet "placement groups are$others"
+}
+
+# The OSDs report their placement groups every five seconds, so one answer can precede a change.
+groups_stay() {
+  groups_are "$1"
+  sleep 10
+  groups_are "$1"
+}
+
+do_ceph_clean() {
+  in_ceph await rook_has_applied cephclusters,cephblockpools,cephfilesystems,cephobjectstores
+  in_ceph await groups_stay 'active.clean'
+}
+
+recover_from() {
+  ids=$(osds "$*")
+  for id in $ids; do
+    ceph osd out "$id"
+  done
+  await groups_stay active
+}
+
+# Ceph starts no recovery by itself if a whole rack, or more than a quarter of the OSDs, is down.
+do_ceph_recover() {
+  ready=$(ready_nodes)
+  for host; do
+    ! among "$host" "$ready" || fail "node $host is Ready; to move its data, use the command evacuate"
+  done
+  in_ceph recover_from "$@"
+}
+
+# Rook reads these labels only when it creates an OSD. It replaces the dots in CRUSH names.
+move_host() {
+  template='{.metadata.labels.kubernetes\.io/hostname} root=default'
+  for level in region zone; do
+    template="$template $level={.metadata.labels.topology\\.kubernetes\\.io/$level}"
+  done
+  for level in datacenter room pod pdu row rack chassis; do
+    template="$template $level={.metadata.labels.topology\\.rook\\.io/$level}"
+  done
+
+  labels=$(k get node "$1" -o "jsonpath=$template")
+  location=$(echo "$labels" | awk '{ gsub(/\./, "-"); for (i = 1; i <= NF; i++) if ($i !~ /=$/) print $i }')
+  # shellcheck disable=SC2086 # Each level is an argument.
+  ceph osd crush move $location
+}
+
+do_ceph_move() {
+  for host; do
+    in_ceph move_host "$host"
+  done
+}
+
+# lacking_osds HOST=COUNT...: prints the hosts that have fewer OSDs that are up.
+lacking_osds() {
+  tree=$(ceph osd tree)
+  for entry; do
+    echo "$tree" | awk -v host="${entry%=*}" -v count="${entry#*=}" '
+      BEGIN { name = host; gsub(/\./, "-", name) }
+      $1 < 0 { is_inside = $3 == "host" && $4 == name }
+      is_inside && $1 >= 0 && / up / { found++ }
+      END { if (found < count + 0) printf " %s (%d of %d)", host, found, count }'
+  done
+}
+
+has_osds() {
+  lacking=$(lacking_osds "$@")
+  [ -z "$lacking" ] || not_yet "OSDs are missing on$lacking; see the logs of the rook-ceph-osd-prepare pods"
+}
+
+# Rook looks for disks only after a change of the CephCluster, and when the operator starts.
+add_osds() {
+  await rook_has_applied cephclusters
+  for entry; do
+    ids=$(osds "${entry%=*}")
+    created=$(echo "$ids" | wc -w)
+    if [ "$created" -lt "${entry#*=}" ]; then
+      k -n "$rook" delete pods -l app=rook-ceph-operator --wait=false
+      break
+    fi
+  done
+  await has_osds "$@"
+}
+
+do_ceph_osds() { in_ceph add_osds "$@"; }
+
+# osd_of_disk HOST NAME
+osd_of_disk() {
+  ids=$(osds "$1")
+  if among "${2#osd.}" "$ids"; then
+    echo "${2#osd.}"
+    return
+  fi
+
+  for id in $ids; do
+    match=$(k -n "$rook" exec "deploy/rook-ceph-osd-$id" -c osd -- sh -c '[ ! "$0" -ef "$1" ] || echo same' \
+      "/dev/disk/by-aic/$2" "/var/lib/ceph/osd/ceph-$id/block") || fail "osd.$id does not answer; name the disk as osd.ID"
+    [ -z "$match" ] || { echo "$id" && return; }
+  done
+  fail "no OSD on $1 uses the disk $2; if you have already pulled it, continue with ceph-purge-disks"
+}
+
+is_empty() {
+  answer=$(ceph osd safe-to-destroy "$1" 2>&1) || not_yet "Ceph needs osd.$1: $answer"
+}
+
+# Unlike `ceph osd out`, a weight of 0 also lowers the host's weight, so the data moves only once.
+evacuate_disks() {
+  host=$1 chosen=''
+  shift
+  for disk; do
+    id=$(osd_of_disk "$host" "$disk")
+    chosen="$chosen $id"
+  done
+
+  for id in $chosen; do
+    ceph osd crush reweight "osd.$id" 0
+  done
+  for id in $chosen; do
+    await is_empty "$id"
+  done
+}
+
+do_ceph_evacuate_disks() { in_ceph evacuate_disks "$@"; }
+
+# The Deployment goes last, so that a second run finds an OSD that Ceph has already purged.
+purge_disks() {
+  ids=$(osds "$1")
+  tree=$(ceph osd tree)
+  weighted=$(echo "$tree" | awk '{ for (i = 3; i <= NF; i++) if ($i == "osd." $1 && $(i - 1) > 0) print $1 }')
+
+  for id in $ids; do
+    ! among "$id" "$weighted" || continue
+    await is_empty "$id"
+    k -n "$rook" scale deployment "rook-ceph-osd-$id" --replicas=0
+    await ceph osd purge "$id" --yes-i-really-mean-it
+    k -n "$rook" delete deployment "rook-ceph-osd-$id" --ignore-not-found
+  done
+}
+
+do_ceph_purge_disks() { in_ceph purge_disks "$1"; }
+
+# Prints a monitor that shares its rack, if there is a rack for each monitor. Prefers a stopped monitor.
+surplus_monitor() {
+  hosts=$(rows '{.spec.storage.nodes[*].name}' cephclusters -n "$rook")
+  nodes=$(rows 'node {.metadata.name} {.metadata.labels.topology\.rook\.io/rack}' nodes)
+  monitors=$(rows 'monitor {.spec.template.spec.nodeSelector.kubernetes\.io/hostname} {.metadata.labels.mon} {.status.readyReplicas}' \
+    deployments -n "$rook" -l "$monitor_labels")
+
+  printf '%s\n' "$nodes" "$monitors" | awk -v hosts=" $hosts " '
+    $1 == "node" { rack[$2] = $3; if ($3 != "" && index(hosts, " " $2 " ")) racks[$3] = 1 }
+    $1 == "monitor" {
+      if (rack[$2] in first) surplus = $4 ? first[rack[$2]] : $3
+      else first[rack[$2]] = $3
+      count++
+    }
+    END { for (name in racks) count--; if (count <= 0) print surplus }'
+}
+
+# A monitor is pinned to its host. If the new anti-affinity forbids that host, Rook waits and replaces nothing.
+release_monitors() {
+  reasons=$(rows '{.metadata.labels.mon} {.status.conditions[?(@.type=="PodScheduled")].reason}' pods -n "$rook" -l "$monitor_labels")
+  blocked=$(echo "$reasons" | awk '$2 == "Unschedulable" { print $1 }')
+  for monitor in $blocked; do
+    k -n "$rook" patch deployment "rook-ceph-mon-$monitor" -p '{"spec":{"template":{"spec":{"affinity":{"podAntiAffinity":null}}}}}' >/dev/null
+  done
+}
+
+# Rook replaces a monitor that is missing from Ceph's map at its next health check.
+spread_monitors() {
+  surplus=$(surplus_monitor)
+  [ -z "$surplus" ] || release_monitors
+  rook_has_applied cephclusters
+
+  wanted=$(rows '{.spec.mon.count}' cephclusters -n "$rook")
+  deployed=$(rows '{.metadata.labels.mon}' deployments -n "$rook" -l "$monitor_labels")
+  count=$(echo "$deployed" | wc -w)
+  [ "$count" -eq "$wanted" ] || not_yet "Rook has $count of $wanted monitors"
+
+  status=$(ceph mon stat)
+  quorum=$(echo "${status##*quorum }" | tr , ' ')
+  for monitor in $deployed; do
+    among "$monitor" "$quorum $surplus" || not_yet "monitor $monitor is not in the quorum"
+  done
+  [ -n "$surplus" ] || return 0
+
+  ceph mon remove "$surplus"
+  not_yet "Rook has not yet replaced monitor $surplus in another rack"
+}
+
+do_ceph_monitors() { in_ceph await spread_monitors; }
 
 # Checkpoints
 

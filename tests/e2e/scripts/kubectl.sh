@@ -5,6 +5,7 @@
 nodes() { for node in a b c; do is "deleted-$node" || echo "$node"; done; }
 members() { for node in a b c; do is "removed-$node" || echo "$node"; done; }
 say_if() { ! is "$1" || printf %s "$2"; }
+monitors() { if is moved; then echo a c d; else echo a b c; fi; }
 driver() { if is new-driver; then echo 595.1; else echo 580.1; fi; }
 
 # Like kubectl, it refuses an empty input and empty values.
@@ -43,6 +44,7 @@ case $call in
   *'get nodes '*'"Ready"'*) for node in $(nodes); do is "down-$node" || echo "$node True"; done ;;
   *'get nodes '*removed=*) for node in $(nodes); do echo "$node $node removed=$(say_if "removed-$node" yes)"; done ;;
   *'get nodes '*InternalIP*) for node in $(nodes); do echo "$node $node"; done ;;
+  *'get nodes '*io/rack*) printf 'node %s\n' 'a one' 'b two' 'c two' 'd three' ;;
   *'get nodes '*) nodes ;;
   *'get node c'*unschedulable*) echo "boot1 $(say_if cordoned true)" ;;
   *'get node c'*bootID*) echo boot2 ;;
@@ -82,11 +84,29 @@ case $call in
   *'get pod job'*) echo Running ;;
   *'exec job'*) if [ -e /log/listed ]; then echo new; else put /log/listed && echo old; fi ;;
 
+  # Rails
+  *'get pods'*io/networks*) echo 'pod team/plain' && { is detached || echo 'pod team/ranks default/rail0'; } ;;
+  *'delete pod ranks '*) mark detached ;;
+  *'get ippools.'*) echo 'rail0 31 172.16.0.1 172.16.0.32 / 172.16.0.31 172.16.0.62' ;;
+
   # Ceph and Longhorn
   *'get crd '*) echo found ;;
   *'.io -A'*'{.metadata.namespace}'*) echo storage ;;
   *'get deployments'*rook-ceph-osd*) is purged || echo '4 c' ;;
   *'delete deployment rook-ceph-osd-4'*) mark purged ;;
+  *'get cephclusters'*observedGeneration*) echo 'CephCluster/ceph 2 2 Ready' ;;
+  *'get cephclusters'*storage.nodes*) echo a b c d ;;
+  *'get cephclusters'*mon.count*) echo 3 ;;
+  *'get deployments'*rook-ceph-mon*readyReplicas*) for node in $(monitors); do echo "monitor $node $node 1"; done ;;
+  *'get deployments'*rook-ceph-mon*) monitors ;;
+  *'get pods'*rook-ceph-mon*) is released || echo 'b Unschedulable' ;;
+  *'patch deployment rook-ceph-mon-b'*) mark released ;;
+  *'ceph mon stat'*) echo "quorum 0,1,2 $(monitors)" ;;
+  *'ceph mon remove b'*) mark moved ;;
+  *'ceph pg stat'*) echo '8 pgs: 8 active+clean; 0 B data' ;;
+  *'ceph osd tree'*) printf '%s\n' '-2 1 host c' '4 nvme 0 osd.4 up 1' && say_if discovered '5 nvme 1 osd.5 up 1' ;;
+  *'delete pods -l app=rook-ceph-operator'*) mark discovered ;;
+  *'exec deploy/rook-ceph-osd-4'*) echo same ;;
   *'get nodes.longhorn.io -A'*) printf 'disk|%s|true\n' a b c ;;
   *'get nodes.longhorn.io c'*) echo c ;;
   *'get volumes.longhorn.io'*) echo 'volume|home|2' ;;
