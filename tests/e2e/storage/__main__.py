@@ -1,0 +1,10 @@
+"""Runs the storage objects of bundles with Rook, Ceph, a Linux client and the local-path and NFS provisioners."""
+
+import capacity
+import changes
+import local_path
+import nfs
+
+from runner import main
+
+main({"crush": capacity.seeded, "local-path": local_path.job, "nfs": nfs.volume, "ceph": changes.sequence})

@@ -1,0 +1,95 @@
+"""A substitute for all kubelets. It runs the init containers and the first container of storage pods."""
+
+import contextlib
+import os
+import re
+import signal
+import subprocess
+import threading
+import time
+from pathlib import Path
+
+import pods
+
+from controllers import api
+
+# All other pods are only reported as ready.
+EXECUTED = re.compile(
+    r"rook-ceph-(operator|mon-\w-(?!canary)|mgr|osd|mds)|.*detect-version|local-path|helper-pod|writer"
+)
+STATE = Path("/var/tmp/pods")
+stopped_hosts = set()
+
+
+class Worker(threading.Thread):
+    """Runs one pod until it finishes or is deleted."""
+
+    def __init__(self, pod):
+        super().__init__(daemon=True)
+        self.pod = pod
+        self.name = pod["metadata"]["name"]
+        self.deleted = threading.Event()
+
+    def has_power(self):
+        return self.pod["spec"]["nodeName"] not in stopped_hosts
+
+    def report(self, phase, is_ready=False):
+        conditions = [{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": str(is_ready)}]
+        status = {"phase": phase, "podIP": pods.address(self.pod), "conditions": conditions}
+        api.merge(self.pod, {"status": status}, "/status")
+
+    def succeeds(self, container):
+        process = pods.start(self.pod, container, STATE / f"{self.name}.log")
+        (STATE / f"{self.name}.pid").write_text(str(process.pid))
+        if container in self.pod["spec"]["containers"]:
+            self.report("Running", is_ready=True)
+
+        while process.poll() is None and self.has_power() and not self.deleted.is_set():
+            time.sleep(0.3)
+
+        if self.has_power():
+            process.terminate()
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(10)
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+        return process.wait() == 0
+
+    def run(self):
+        if not EXECUTED.match(self.name):
+            self.report("Running", is_ready=True)
+            return
+
+        spec = self.pod["spec"]
+        sequence = [*spec.get("initContainers", []), spec["containers"][0]]
+        while not self.deleted.is_set():
+            has_succeeded = self.has_power() and all(map(self.succeeds, sequence))
+            if spec["restartPolicy"] == "Never" or (has_succeeded and spec["restartPolicy"] == "OnFailure"):
+                self.report("Succeeded" if has_succeeded else "Failed")
+                return
+
+            self.report("Running")
+            self.deleted.wait(10)
+
+
+def synchronize(workers):
+    bound = {pod["metadata"]["uid"]: pod for pod in api.items("v1", "Pod") if "nodeName" in pod["spec"]}
+    for uid in workers.keys() - bound.keys():
+        workers.pop(uid).deleted.set()
+
+    for uid, pod in bound.items():
+        if uid not in workers:
+            workers[uid] = Worker(pod)
+            workers[uid].start()
+        if "deletionTimestamp" in pod["metadata"]:
+            workers[uid].deleted.set()
+            if not workers[uid].is_alive():
+                api.delete(pod)
+
+
+def run():
+    STATE.mkdir()
+    workers = {}
+    while True:
+        synchronize(workers)
+        time.sleep(1.5)

@@ -1,0 +1,59 @@
+"""Calls the NFS CSI driver with the bundle's StorageClass, in place of its sidecars and the kubelet."""
+
+from pathlib import Path
+
+import bundle
+import containers
+import grpc
+import lab
+
+DESIGN = """
+storage nas : nfs { server = "10.10.0.5:/export", capacity = 10TB }
+volume data { storage = nas, size = 1TB, access = read_write_many }
+workload app : service {
+  pool = services, image = "nginx:1.29.1", cpu = 1, memory = 1GiB, mount { volume = data, path = "/data" }
+}
+"""
+SERVERS = Path("/var/tmp/servers")
+EXPORT = SERVERS / "10.10.0.5/export"
+# A VolumeCapability with `mount` and the access mode MULTI_NODE_MULTI_WRITER.
+SHARED_MOUNT = bytes.fromhex("1200 1a020805")
+
+
+def field(number, value):
+    """Encodes a length-delimited Protocol Buffers field."""
+    data = value.encode() if isinstance(value, str) else value
+    assert len(data) < 128
+    return bytes([number << 3 | 2, len(data)]) + data
+
+
+def string_map(number, entries):
+    return b"".join(field(number, field(1, key) + field(2, value)) for key, value in entries.items())
+
+
+def call(method, request):
+    with grpc.insecure_channel(f"unix://{SERVERS}/csi.sock", [("grpc.default_authority", "localhost")]) as channel:
+        return channel.unary_unary(f"/csi.v1.{method}")(request, timeout=60, wait_for_ready=True)
+
+
+def start_driver():
+    EXPORT.mkdir(parents=True)
+    arguments = ["nfsplugin", "--endpoint=unix:///servers/csi.sock", "--nodeid=infra-cpu-0"]
+    return containers.start("infra-cpu-0", arguments, {"/servers": SERVERS}, {}, Path("/var/tmp/nfs.log"))
+
+
+def volume():
+    bundle.build(DESIGN)
+    lab.start()
+    lab.run("sh install/install.sh --yes --no-wait")
+    (storage_class,) = bundle.storage("StorageClass")
+    lab.run(f"kubectl get csidriver {storage_class['provisioner']}")
+
+    driver, parameters = start_driver(), storage_class["parameters"]
+    call("Controller/CreateVolume", field(1, "data") + field(3, SHARED_MOUNT) + string_map(4, parameters))
+    assert (EXPORT / "data").stat().st_mode & 0o777 == 0o777, "only root can write to the volume"
+
+    context = string_map(8, parameters | {"subdir": "data"})
+    call("Node/NodePublishVolume", field(1, "data") + field(4, "/pod") + field(5, SHARED_MOUNT) + context)
+    Path(f"/proc/{driver.pid}/root/pod/file").write_text("written")
+    assert (EXPORT / "data/file").read_text() == "written"
