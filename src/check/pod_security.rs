@@ -6,10 +6,10 @@ use super::crds::documents;
 use crate::Compilation;
 use crate::base::names::list_of;
 use crate::base::{Diagnostic, Severity};
-use crate::design::{Capability, Existing};
+use crate::design::{Capability, Existing, PodSecurity, Word as _};
 use crate::lower::Artifacts;
 use crate::lower::kubernetes::namespaces::uses_rdma;
-use crate::manifests::security::{Violation, unsafe_sysctls, violations};
+use crate::manifests::security::{Violation, unsafe_sysctl, violations};
 use crate::manifests::{Manifest, Object, Pods};
 
 const ENFORCE: &str = "pod-security.kubernetes.io/enforce";
@@ -39,9 +39,10 @@ pub(super) fn examine(c: &Compilation, bundle: &Artifacts) -> Vec<Diagnostic> {
                 continue;
             }
 
-            if let Some(found) = admission(level, object, pods).or_else(|| sysctl(c, object, pods))
+            if let Some(found) =
+                admission(c, level, object, pods).or_else(|| sysctl(c, object, pods))
             {
-                out.push(found.at(included_at, "included here").since("0.3.0"));
+                out.push(found.at(included_at, "included here"));
             }
         }
     }
@@ -101,11 +102,11 @@ fn level<'a>(
     Level::Unknown
 }
 
-fn admission(level: Level, object: &Object, pods: &Pods) -> Option<Diagnostic> {
+fn admission(c: &Compilation, level: Level, object: &Object, pods: &Pods) -> Option<Diagnostic> {
     match level {
-        Level::Enforced(name) => violation(name, object, pods),
+        Level::Enforced(name) => violation(c, name, object, pods),
         Level::Expected(name) => {
-            let warning = violation(name, object, pods)?.with_severity(Severity::Warning);
+            let warning = violation(c, name, object, pods)?.with_severity(Severity::Warning);
             Some(warning.note("the bundle sets this level if you add the file to the design"))
         }
         Level::Unknown => None,
@@ -113,14 +114,14 @@ fn admission(level: Level, object: &Object, pods: &Pods) -> Option<Diagnostic> {
 }
 
 /// One error that lists all settings of the pods that `level` forbids, or `None` if there are none.
-fn violation(level: &str, object: &Object, pods: &Pods) -> Option<Diagnostic> {
+fn violation(c: &Compilation, level: &str, object: &Object, pods: &Pods) -> Option<Diagnostic> {
     // An operator may add the settings that `restricted` requires.
     let checked = if level == "restricted" && !pods.are_built_in() { "baseline" } else { level };
-    let found: Vec<Violation> = violations(pods.spec()?, checked);
-    let &(_, at) = found.first()?;
+    let found = violations(&pods.node, PodSecurity::parse(checked)?, c.design.cluster.minor());
+    let &Violation { at, since, .. } = found.iter().min_by_key(|violation| violation.since)?;
 
     let mut settings = Vec::new();
-    for (setting, _) in found {
+    for Violation { setting, .. } in found {
         if !settings.contains(&setting) {
             settings.push(setting);
         }
@@ -134,17 +135,25 @@ fn violation(level: &str, object: &Object, pods: &Pods) -> Option<Diagnostic> {
     let why = format!("the level forbids {}", list_of(&settings, "and"));
     let help =
         format!("change these settings, or define the Namespace with `{ENFORCE}: privileged`");
-    Some(Diagnostic::error("AIC1628", message).at(at, "not allowed").why(why).help(help))
+    Some(
+        Diagnostic::error("AIC1628", message)
+            .at(at, "not allowed")
+            .why(why)
+            .help(help)
+            .since(since),
+    )
 }
 
 fn sysctl(c: &Compilation, object: &Object, pods: &Pods) -> Option<Diagnostic> {
     let is_generated = !c.design.cluster.has(Existing::Kubernetes);
-    let (setting, at) = unsafe_sysctls(pods.spec()?).next().filter(|_| is_generated)?;
+    let Violation { setting, at, since } =
+        unsafe_sysctl(pods.spec()?, c.design.cluster.minor()).filter(|_| is_generated)?;
     let message =
         format!("the kubelet rejects {}, because {setting} is unsafe", object.describe_pod());
     Some(
         Diagnostic::error("AIC1628", message)
             .at(at, "not allowed")
-            .help("remove the sysctl, or set it in a privileged init container"),
+            .help("remove the sysctl, or set it in a privileged init container")
+            .since(since),
     )
 }

@@ -213,7 +213,20 @@ struct ObjectRef {
 
 impl ObjectRef {
     fn new(kind: &'static str, namespace: Option<&str>, node: Option<&Arc<Node>>) -> Option<Self> {
-        let node = node?;
+        Self::named(kind, namespace, node?)
+    }
+
+    /// The required references to some kinds below `node`.
+    fn all(kinds: &[&str], node: &Node, home: &str) -> Vec<Self> {
+        let mut targets = crate::manifests::references::find(node, Some(home));
+        targets.retain(|target| kinds.contains(&target.kind) && !target.is_optional);
+        targets
+            .into_iter()
+            .filter_map(|target| Self::named(target.kind, target.namespace, target.name))
+            .collect()
+    }
+
+    fn named(kind: &'static str, namespace: Option<&str>, node: &Node) -> Option<Self> {
         let name =
             Some(node.as_str()).filter(|name| !name.is_empty() && !name.contains("{{"))?.to_owned();
         Some(Self { kind, namespace: namespace.map(str::to_owned), name, span: node.span })
@@ -240,7 +253,12 @@ fn check_object(
     let missing_keys =
         further::check_keys(manifest, &c.design.workloads[manifest.workload], object);
     for diagnostic in unresolved.chain(missing_keys) {
-        out.push(diagnostic.since("0.2.0"));
+        let mut projected = object
+            .pods
+            .iter()
+            .flat_map(|pods| pods.node.all("spec.volumes.*.projected.sources.*.*.name"));
+        let is_projected = projected.any(|name| Some(name.span) == diagnostic.span());
+        out.push(diagnostic.since(if is_projected { "0.6.0" } else { "0.2.0" }));
     }
     out
 }
@@ -305,16 +323,10 @@ fn object_refs(c: &Compilation, object: &Object, namespace: &str) -> Vec<ObjectR
 }
 
 fn pod_spec_refs(spec: &Node, namespace: &str) -> Vec<ObjectRef> {
-    let account = spec.get("serviceAccountName").filter(|node| node.text() != Some("default"));
-    let mut out = Vec::new();
-    out.extend(ObjectRef::new("RuntimeClass", None, spec.get("runtimeClassName")));
-    out.extend(ObjectRef::new("PriorityClass", None, spec.get("priorityClassName")));
-    out.extend(ObjectRef::new("ServiceAccount", Some(namespace), account));
-    for volume in spec.list(&["volumes"]) {
-        let claim = volume.at(&["persistentVolumeClaim", "claimName"]);
-        out.extend(ObjectRef::new("PersistentVolumeClaim", Some(namespace), claim));
-    }
-    out
+    let kinds = ["RuntimeClass", "PriorityClass", "ServiceAccount", "PersistentVolumeClaim"];
+    let mut all = ObjectRef::all(&kinds, spec, namespace);
+    all.retain(|target| (target.kind, &*target.name) != ("ServiceAccount", "default"));
+    all
 }
 
 /// Returns references to the pods' secondary networks.

@@ -583,6 +583,9 @@ fn source_of(object: &Object) -> Option<&str> {
 }
 
 fn fact_of(object: &Object, when: When) -> &'static Fact {
+    if crate::manifests::kinds::is_namesake(&object.value) {
+        return UNKNOWN;
+    }
     if holds_files(object) {
         return impact::objects::FILES;
     }

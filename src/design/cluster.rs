@@ -200,6 +200,11 @@ impl Gitops {
 }
 
 impl Cluster {
+    /// The minor version of Kubernetes. An unreadable one has an error, and counts as the newest.
+    pub(crate) fn minor(&self) -> u32 {
+        crate::versions::minor(&self.kubernetes).unwrap_or(u32::MAX)
+    }
+
     /// Whether the hosts have the GPU driver before the GPU operator starts.
     pub(crate) fn has_gpu_driver(&self) -> bool {
         self.host_gpu_driver || self.distribution.brings_gpu_driver()

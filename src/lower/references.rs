@@ -7,6 +7,9 @@ use serde_json::Value;
 
 use super::object::Document;
 use super::{Artifacts, Content};
+use crate::manifests::references::{self, Target};
+use crate::manifests::templates;
+use crate::manifests::tree::Tree;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Reference<'a> {
@@ -41,79 +44,22 @@ impl fmt::Display for Reference<'_> {
 
 const ATTACHMENT: &str = "NetworkAttachmentDefinition";
 
-/// The references of an object. Pod templates have the same fields in every kind, at any depth.
+/// The references of an object, including its namespace.
 pub(crate) fn of(object: &Value) -> BTreeSet<Reference<'_>> {
-    let namespace = object["metadata"]["namespace"].as_str();
-    let mut collector = Collector { namespace, found: BTreeSet::new() };
+    let own = object["metadata"]["namespace"].as_str();
+    let mut found =
+        BTreeSet::from_iter(own.map(|name| Reference { kind: "Namespace", namespace: None, name }));
 
-    collector.add("Namespace", None, &object["metadata"]["namespace"]);
-    collector.walk(object);
-    collector.found
-}
-
-struct Collector<'a> {
-    namespace: Option<&'a str>,
-    found: BTreeSet<Reference<'a>>,
-}
-
-impl<'a> Collector<'a> {
-    fn walk(&mut self, value: &'a Value) {
-        match value {
-            Value::Array(items) => items.iter().for_each(|item| self.walk(item)),
-            Value::Object(fields) => {
-                for (key, value) in fields {
-                    self.read_field(key, value);
-                    self.walk(value);
-                }
-            }
-            _ => {}
+    for Target { kind, namespace, name, .. } in references::find(object, own) {
+        found.insert(Reference { kind, namespace, name: name.string() });
+    }
+    for pod in templates::all(object) {
+        let networks = pod["metadata"]["annotations"].string_of("k8s.v1.cni.cncf.io/networks");
+        for (namespace, name) in networks.split(", ").filter_map(|entry| entry.split_once('/')) {
+            found.insert(Reference { kind: ATTACHMENT, namespace: Some(namespace), name });
         }
     }
-
-    fn read_field(&mut self, key: &str, value: &'a Value) {
-        let own = self.namespace;
-        let items = value.as_array().into_iter().flatten();
-        match key {
-            "priorityClassName" => self.add("PriorityClass", None, value),
-            "runtimeClassName" => self.add("RuntimeClass", None, value),
-            "storageClassName" => self.add("StorageClass", None, value),
-            "volumeName" => self.add("PersistentVolume", None, value),
-            "deviceClassName" => self.add("DeviceClass", None, value),
-            "gatewayClassName" => self.add("GatewayClass", None, value),
-            "serviceAccountName" => self.add("ServiceAccount", own, value),
-            "claimName" => self.add("PersistentVolumeClaim", own, value),
-            "resourceClaimTemplateName" => self.add("ResourceClaimTemplate", own, value),
-            "configMap" => self.add("ConfigMap", own, &value["name"]),
-            "kueue.x-k8s.io/queue-name" => self.add("LocalQueue", own, value),
-            "kueue.x-k8s.io/priority-class" => self.add("WorkloadPriorityClass", None, value),
-            "clusterQueue" => self.add("ClusterQueue", None, value),
-            "topologyName" => self.add("Topology", None, value),
-            "queue" | "kai.scheduler/queue" => self.add("Queue", None, value),
-            "flavors" => items.for_each(|flavor| self.add("ResourceFlavor", None, &flavor["name"])),
-            "parentRefs" => {
-                for parent in items {
-                    self.add("Gateway", parent["namespace"].as_str().or(own), &parent["name"]);
-                }
-            }
-            "k8s.v1.cni.cncf.io/networks" => {
-                let entries = value.as_str().unwrap_or_default().split(", ");
-                for (namespace, name) in entries.filter_map(|entry| entry.split_once('/')) {
-                    self.found.insert(Reference {
-                        kind: ATTACHMENT,
-                        namespace: Some(namespace),
-                        name,
-                    });
-                }
-            }
-            _ => {}
-        }
-    }
-
-    fn add(&mut self, kind: &'static str, namespace: Option<&'a str>, name: &'a Value) {
-        if let Some(name) = name.as_str() {
-            self.found.insert(Reference { kind, namespace, name });
-        }
-    }
+    found
 }
 
 impl Artifacts {

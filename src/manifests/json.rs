@@ -1,8 +1,11 @@
 //! Converts YAML to JSON as kubectl does, using YAML 1.1 scalar rules.
 
+use std::sync::Arc;
+
 use serde_json::{Number, Value as Json};
 
 use super::yaml::{Node, Value};
+use crate::base::Span;
 
 /// The maximum nesting depth of an object. CRDs reach about 40 levels.
 const MAX_DEPTH: usize = 128;
@@ -27,6 +30,32 @@ impl Node {
                 entries.iter().map(|(key, value)| (key.as_str(), value.json())).collect()
             }
         }
+    }
+
+    /// Converts generated JSON. Each node gets the next offset of `cursor`, because rules tell
+    /// nodes apart by their spans.
+    pub(crate) fn from_json(json: &Json, cursor: &mut Span) -> Arc<Self> {
+        *cursor = Span { start: cursor.end, end: cursor.end + 1, ..*cursor };
+        let span = *cursor;
+
+        let value = match json {
+            Json::String(text) => Value::Scalar(text.clone(), false),
+            Json::Array(items) => {
+                Value::List(items.iter().map(|item| Self::from_json(item, cursor)).collect())
+            }
+            Json::Object(fields) => {
+                let mut entries = Vec::new();
+                for (key, value) in fields {
+                    entries.push((
+                        Self::from_json(&key.as_str().into(), cursor),
+                        Self::from_json(value, cursor),
+                    ));
+                }
+                Value::Map(entries, false)
+            }
+            plain => Value::Scalar(plain.to_string(), true),
+        };
+        Arc::new(Self { span, value })
     }
 
     /// Subtracts the node's size, with aliases expanded, from `budget`. Returns `None` if the node

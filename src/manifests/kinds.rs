@@ -3,6 +3,8 @@
 //! A kind name alone is ambiguous. For example, Knative also has a `Service`, and Calico also has a
 //! `NetworkPolicy`.
 
+use super::tree::Tree;
+
 /// A kind, and the API groups in which the rules understand it. The core group is `""`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct GroupKind {
@@ -13,7 +15,6 @@ pub(crate) struct GroupKind {
 macro_rules! kinds {
     ($($name:ident = $kind:literal in $groups:expr;)*) => {
         $(pub(crate) const $name: GroupKind = GroupKind { groups: &$groups, kind: $kind };)*
-        #[cfg(test)]
         const ALL: &[GroupKind] = &[$($name),*];
     };
 }
@@ -113,6 +114,31 @@ kinds! {
     STORAGE_CLASS = "StorageClass" in ["storage.k8s.io"];
     VOLUME_SNAPSHOT = "VolumeSnapshot" in ["snapshot.storage.k8s.io"];
     WORKFLOW = "Workflow" in ["argoproj.io"];
+}
+
+pub(crate) fn group_of(api_version: &str) -> &str {
+    api_version.split_once('/').map_or("", |(group, _)| group)
+}
+
+/// Whether an object only has the name of a kind that `aic` models, in another API group.
+pub(crate) fn is_namesake(object: &impl Tree) -> bool {
+    let (group, kind) = (group_of(object.string_of("apiVersion")), object.string_of("kind"));
+    let is_controller =
+        crate::design::Controller::ALL.iter().any(|own| (own.group(), own.kind()) == (group, kind));
+    !is_controller && ALL.iter().any(|known| known.kind == kind && !known.groups.contains(&group))
+}
+
+/// Without a schema, the name of the kind decides.
+pub(crate) fn is_cluster_wide(api_version: &str, kind: &str) -> bool {
+    match crate::openapi::table().kind(api_version, kind, u32::MAX) {
+        Some(known) => known.about.starts_with("Cluster"),
+        None => kind.starts_with("Cluster") && kind != "Cluster" || kind.ends_with("Class"),
+    }
+}
+
+pub(crate) fn is_default_class(class: &impl Tree) -> bool {
+    const MARK: &str = "storageclass.kubernetes.io/is-default-class";
+    class.find("metadata.annotations").iter().any(|all| all.string_of(MARK) == "true")
 }
 
 #[cfg(test)]

@@ -8,9 +8,12 @@ pub(crate) mod kinds;
 pub(crate) mod kustomize;
 mod paths;
 pub mod pods;
+pub(crate) mod references;
 pub(crate) mod security;
 pub mod selectors;
 pub(crate) mod spelling;
+pub(crate) mod templates;
+pub(crate) mod tree;
 pub mod validate;
 pub(crate) mod volumes;
 pub mod yaml;
@@ -144,7 +147,7 @@ impl Object {
 
     /// The API group.
     pub fn group(&self) -> &str {
-        self.api_version.split_once('/').map_or("", |(group, _)| group)
+        kinds::group_of(&self.api_version)
     }
 
     /// Whether the API group is built into Kubernetes.

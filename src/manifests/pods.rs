@@ -130,9 +130,7 @@ impl Pods {
 
     /// Whether the pods run to completion.
     pub fn end(&self) -> bool {
-        let kind = self.controller.kind();
-        ["Job", "Workflow", "Spark"].iter().any(|fragment| kind.contains(fragment))
-            || self.node.str("spec.restartPolicy") == "Never"
+        super::templates::is_job(self.controller.kind(), &**self.spec().unwrap_or(&self.node))
     }
 
     /// Whether a built-in controller creates the pods directly from the template.

@@ -1,34 +1,46 @@
 //! Label selector matching.
 
+use super::tree::Tree;
 use super::yaml::Node;
 
 /// Whether the labels satisfy `matchLabels` and `matchExpressions`. An empty selector matches
 /// everything.
 pub fn matches<'a>(selector: &Node, label: impl Fn(&str) -> Option<&'a str>) -> bool {
-    selector.get_path("matchLabels").is_none_or(|wanted| has_all(wanted, &label))
-        && selector
-            .all("matchExpressions.*")
-            .all(|expr| matches_expression(expr, label(expr.str("key"))))
+    selects(selector, label)
 }
 
 /// Whether the labels include every entry of `wanted`.
 pub fn has_all<'a>(wanted: &Node, label: impl Fn(&str) -> Option<&'a str>) -> bool {
-    wanted.pairs().iter().all(|(key, value)| label(key.as_str()) == Some(value.as_str()))
+    has_labels(wanted, label)
 }
 
 pub(crate) fn matches_expression(expression: &Node, label: Option<&str>) -> bool {
-    let is_in = label.is_some_and(|label| expression.has_value("values.*", label));
-    match expression.str("operator") {
-        "In" => is_in,
-        "NotIn" => !is_in,
+    is_met(expression, label)
+}
+
+pub(crate) fn selects<'a>(selector: &impl Tree, label: impl Fn(&str) -> Option<&'a str>) -> bool {
+    let mut expressions = selector.field("matchExpressions").into_iter().flat_map(Tree::items);
+    selector.field("matchLabels").is_none_or(|wanted| has_labels(wanted, &label))
+        && expressions.all(|expression| is_met(expression, label(expression.string_of("key"))))
+}
+
+pub(crate) fn has_labels<'a>(wanted: &impl Tree, label: impl Fn(&str) -> Option<&'a str>) -> bool {
+    wanted.fields().all(|(key, value)| label(key) == Some(value.string()))
+}
+
+fn is_met(expression: &impl Tree, label: Option<&str>) -> bool {
+    let mut values = expression.field("values").into_iter().flat_map(Tree::items).map(Tree::string);
+    match expression.string_of("operator") {
+        "In" => values.any(|value| Some(value) == label),
+        "NotIn" => values.all(|value| Some(value) != label),
         "Exists" => label.is_some(),
+        "DoesNotExist" => label.is_none(),
         operator @ ("Gt" | "Lt") => {
-            let numbers =
-                label.and_then(|own| own.parse::<i64>().ok()).zip(expression.int("values.0"));
-            numbers.is_some_and(
+            let [own, limit] = [label, values.next()].map(|text| text?.parse::<i64>().ok());
+            own.zip(limit).is_some_and(
                 |(own, limit)| if operator == "Gt" { own > limit } else { own < limit },
             )
         }
-        _ => label.is_none(),
+        _ => false,
     }
 }

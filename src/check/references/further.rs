@@ -10,79 +10,62 @@ use crate::manifests::kinds;
 use crate::manifests::yaml::Node;
 use crate::manifests::{Manifest, Object};
 
-/// A reference field: the referring kinds (empty for all pods), the path, the name field, the
-/// target kind, and the component that disables the check if it already exists.
-type RefField = (&'static [kinds::GroupKind], &'static str, &'static str, &'static str, Existing);
+/// The references that are checked.
+struct Checked {
+    /// The referring kinds. Empty for all pods.
+    from: &'static [kinds::GroupKind],
+    to: &'static [&'static str],
+    /// The component that disables the check if it already exists.
+    unless: Existing,
+}
 
-const REF_FIELDS: &[RefField] = &[
-    (&[], "spec.volumes.*.configMap", "name", "ConfigMap", Existing::Kubernetes),
-    (&[], "spec.*.*.envFrom.*.configMapRef", "name", "ConfigMap", Existing::Kubernetes),
-    (&[], "spec.*.*.env.*.valueFrom.configMapKeyRef", "name", "ConfigMap", Existing::Kubernetes),
-    (&[], "spec.volumes.*.secret", "secretName", "Secret", Existing::Kubernetes),
-    (&[], "spec.*.*.envFrom.*.secretRef", "name", "Secret", Existing::Kubernetes),
-    (&[], "spec.*.*.env.*.valueFrom.secretKeyRef", "name", "Secret", Existing::Kubernetes),
-    (&[], "spec.resourceClaims.*", "resourceClaimName", "ResourceClaim", Existing::Kubernetes),
-    (
-        &[],
-        "spec.resourceClaims.*",
-        "resourceClaimTemplateName",
-        "ResourceClaimTemplate",
-        Existing::Kubernetes,
-    ),
-    (&[kinds::LOCAL_QUEUE], "spec", "clusterQueue", "ClusterQueue", Existing::Scheduler),
-    (
-        &[kinds::CLUSTER_QUEUE],
-        "spec.resourceGroups.*.flavors.*",
-        "name",
-        "ResourceFlavor",
-        Existing::Scheduler,
-    ),
-    (&[kinds::RESOURCE_FLAVOR], "spec", "topologyName", "Topology", Existing::Scheduler),
-    (
-        &[kinds::HORIZONTAL_POD_AUTOSCALER, kinds::SCALED_OBJECT],
-        "spec.scaleTargetRef",
-        "name",
-        "Deployment",
-        Existing::Kubernetes,
-    ),
-    (
-        &[kinds::INGRESS],
-        "spec.rules.*.http.paths.*.backend.service",
-        "name",
-        "Service",
-        Existing::Kubernetes,
-    ),
-    (
-        &[kinds::HTTP_ROUTE, kinds::GRPC_ROUTE],
-        "spec.rules.*.backendRefs.*",
-        "name",
-        "Service",
-        Existing::Kubernetes,
-    ),
-    (
-        &[kinds::HTTP_ROUTE, kinds::GRPC_ROUTE],
-        "spec.parentRefs.*",
-        "name",
-        "Gateway",
-        Existing::GatewayApi,
-    ),
-    (&[kinds::CERTIFICATE], "spec.issuerRef", "name", "Issuer", Existing::CertManager),
-    (&[kinds::ROLE_BINDING], "roleRef", "name", "Role", Existing::Kubernetes),
+const ROUTES: &[kinds::GroupKind] = &[kinds::HTTP_ROUTE, kinds::GRPC_ROUTE];
+
+const CHECKED: &[Checked] = &[
+    Checked {
+        from: &[],
+        to: &["ConfigMap", "Secret", "ResourceClaim", "ResourceClaimTemplate"],
+        unless: Existing::Kubernetes,
+    },
+    Checked {
+        from: &[kinds::LOCAL_QUEUE, kinds::CLUSTER_QUEUE, kinds::RESOURCE_FLAVOR],
+        to: &["ClusterQueue", "ResourceFlavor", "Topology"],
+        unless: Existing::Scheduler,
+    },
+    Checked {
+        from: &[kinds::HORIZONTAL_POD_AUTOSCALER, kinds::SCALED_OBJECT],
+        to: &["Deployment"],
+        unless: Existing::Kubernetes,
+    },
+    Checked { from: &[kinds::INGRESS], to: &["Service"], unless: Existing::Kubernetes },
+    Checked { from: ROUTES, to: &["Service"], unless: Existing::Kubernetes },
+    Checked { from: ROUTES, to: &["Gateway"], unless: Existing::GatewayApi },
+    Checked { from: &[kinds::CERTIFICATE], to: &["Issuer"], unless: Existing::CertManager },
+    Checked { from: &[kinds::ROLE_BINDING], to: &["Role"], unless: Existing::Kubernetes },
 ];
 
-/// The cluster-scoped target kinds in `REF_FIELDS`.
-const CLUSTER_SCOPED: [&str; 3] = ["ClusterQueue", "ResourceFlavor", "Topology"];
+impl Checked {
+    fn references(&self, object: &Object) -> Vec<ObjectRef> {
+        let pods = object.pods.iter().filter(|pods| self.from.is_empty() && !pods.partial);
+        let root = self.from.iter().any(|kind| object.is(*kind)).then_some(&object.root);
+        pods.filter_map(|pods| pods.spec())
+            .chain(root)
+            .flat_map(|part| ObjectRef::all(self.to, part, &object.home))
+            .collect()
+    }
+}
 
-/// The references in `REF_FIELDS`, and to StorageClasses and scheduler objects, whose targets must
+/// The references in `CHECKED`, and to StorageClasses and scheduler objects, whose targets must
 /// be in `known`. The parent module covers the StorageClass of a standalone PVC.
 pub(super) fn object_refs(
     c: &Compilation,
     object: &Object,
     known: &KnownObjects,
 ) -> Vec<ObjectRef> {
-    let checked = REF_FIELDS.iter().filter(|reference| should_check(c, reference));
-    let mut out: Vec<ObjectRef> =
-        checked.flat_map(|reference| refs_in_field(object, reference)).collect();
+    let cluster = &c.design.cluster;
+    let checked =
+        CHECKED.iter().filter(|own| !cluster.has(own.unless) && !cluster.has(Existing::Kubernetes));
+    let mut out = Vec::from_iter(checked.flat_map(|own| own.references(object)));
     out.retain(|target| !is_created_externally(c, known, target));
     if knows_storage_classes(&c.design) && !object.is(kinds::PERSISTENT_VOLUME_CLAIM) {
         out.extend(storage_classes(object));
@@ -93,33 +76,10 @@ pub(super) fn object_refs(
     out
 }
 
-fn should_check(c: &Compilation, (.., part): &RefField) -> bool {
-    !c.design.cluster.has(*part) && !c.design.cluster.has(Existing::Kubernetes)
-}
-
-fn refs_in_field(object: &Object, reference: &RefField) -> Vec<ObjectRef> {
-    let (kinds, path, ..) = *reference;
-    let pods = object.pods.iter().filter(|pods| kinds.is_empty() && !pods.partial);
-    let roots = kinds.iter().filter(|kind| object.is(**kind)).map(|_| &object.root);
-    let nodes = pods.map(|pods| &pods.node).chain(roots).flat_map(|root| root.all(path));
-    nodes.filter_map(|node| parse_ref(object, reference, node)).collect()
-}
-
 fn storage_classes(object: &Object) -> impl Iterator<Item = ObjectRef> {
     object.claims().filter_map(|claim| {
         ObjectRef::new("StorageClass", None, claim.get_path("storageClassName"))
     })
-}
-
-fn parse_ref(object: &Object, (.., field, kind, _): &RefField, node: &Node) -> Option<ObjectRef> {
-    let namespace = (!CLUSTER_SCOPED.contains(kind))
-        .then(|| node.text_at(&["namespace"]).unwrap_or(&object.home));
-    ObjectRef::new(
-        kind,
-        namespace,
-        node.get_path(field)
-            .filter(|_| !node.is_on("optional") && ["", kind].contains(&node.str("kind"))),
-    )
 }
 
 fn scheduler_refs(object: &Object) -> [Option<ObjectRef>; 2] {

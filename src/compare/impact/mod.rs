@@ -197,6 +197,10 @@ pub(super) fn of_subject(kind: &str, file: &str) -> Vec<&'static Fact> {
 
 /// Like [`of_subject`], but also considers whether Kueue manages the object.
 pub(super) fn of_document(object: &serde_json::Value, file: &str) -> Vec<&'static Fact> {
+    if crate::manifests::kinds::is_namesake(object) {
+        return Vec::new();
+    }
+
     let kind = object["kind"].as_str().unwrap_or_default();
     let is_queued =
         object["metadata"]["labels"].get(crate::lower::kubernetes::QUEUE_LABEL).is_some();

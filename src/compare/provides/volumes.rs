@@ -8,6 +8,7 @@ use super::cron;
 use super::facts::{Facts, Guarantee};
 use super::world::{Object, Pods, World, entries, items, selects, text};
 use crate::compare::impact::{amount, unquoted};
+use crate::manifests::kinds;
 
 const BACKUP: &str = "control-plane/backup.conf";
 
@@ -62,10 +63,8 @@ pub fn declared<'a>(world: &World<'a>) -> Vec<Declared<'a>> {
         }
     }
 
-    for object in world.kinds().flat_map(|kind| world.all(kind)) {
-        let group =
-            text(&object.value["apiVersion"]).split_once('/').map_or("", |(group, _)| group);
-        if !crate::openapi::is_built_in(group) {
+    for object in world.everything {
+        if !crate::openapi::is_built_in(kinds::group_of(text(&object.value["apiVersion"]))) {
             find_embedded_claims(object, "spec", object.spec(), &mut claims);
         }
     }
@@ -111,9 +110,7 @@ fn at_least(value: &Value) -> Guarantee {
 
 /// The name of the only class that is marked as the default.
 pub fn default_among<'a>(classes: impl Iterator<Item = &'a Object>) -> Option<&'a str> {
-    const MARK: &str = "storageclass.kubernetes.io/is-default-class";
-    let mut defaults =
-        classes.filter(|class| class.value["metadata"]["annotations"][MARK] == "true");
+    let mut defaults = classes.filter(|class| kinds::is_default_class(&*class.value));
     defaults.next().filter(|_| defaults.next().is_none()).map(Object::name)
 }
 

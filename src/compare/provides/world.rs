@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::facts::{Facts, Guarantee};
 use crate::base::parallel;
 use crate::compare::{Plan, Side};
+use crate::manifests::{kinds, selectors, templates};
 
 /// The generated objects of these folders contribute to no fact. The plan describes the Nodes.
 const WITHOUT_FACTS: [&str; 5] = ["nodes", "gpu", "network", "rails", "observability"];
@@ -58,10 +59,7 @@ pub struct Pods<'a> {
 impl Pods<'_> {
     /// Whether the pods run until someone stops them.
     pub fn are_servers(&self) -> bool {
-        let kind = self.owner.kind();
-        !kind.contains("Job")
-            && !kind.ends_with("Runtime")
-            && matches!(text(&self.spec["restartPolicy"]), "" | "Always")
+        !templates::is_job(self.owner.kind(), self.spec)
     }
 
     pub fn are_running_servers(&self) -> bool {
@@ -69,7 +67,7 @@ impl Pods<'_> {
     }
 
     pub fn containers(&self) -> impl Iterator<Item = &Value> {
-        items(&self.spec["containers"]).iter().chain(items(&self.spec["initContainers"]))
+        templates::containers(self.spec).into_iter()
     }
 
     pub fn ports(&self) -> impl Iterator<Item = &Value> {
@@ -86,7 +84,8 @@ impl Pods<'_> {
 pub struct World<'a> {
     pub side: &'a Side<'a>,
     pub plan: &'a Plan,
-    /// By kind, and then by namespace.
+    pub everything: &'a [Object],
+    /// By kind, and then by namespace. A kind stands only for the API groups that `aic` models.
     objects: BTreeMap<&'a str, BTreeMap<&'a str, BTreeMap<&'a str, &'a Object>>>,
     /// By namespace.
     pub pods: BTreeMap<&'a str, Vec<Pods<'a>>>,
@@ -94,19 +93,20 @@ pub struct World<'a> {
 
 impl<'a> World<'a> {
     pub fn new(objects: &'a [Object], side: &'a Side<'a>, plan: &'a Plan) -> Self {
-        let mut world = Self { side, plan, objects: BTreeMap::new(), pods: BTreeMap::new() };
+        let mut world = Self {
+            side,
+            plan,
+            everything: objects,
+            objects: BTreeMap::new(),
+            pods: BTreeMap::new(),
+        };
         for owner in objects {
-            world
-                .objects
-                .entry(owner.kind())
-                .or_default()
-                .entry(owner.namespace())
-                .or_default()
-                .insert(owner.name(), owner);
+            if !kinds::is_namesake(&*owner.value) {
+                let of_kind = world.objects.entry(owner.kind()).or_default();
+                of_kind.entry(owner.namespace()).or_default().insert(owner.name(), owner);
+            }
 
-            let mut templates = Vec::new();
-            find_templates(&owner.value, &mut templates);
-            for (index, template) in templates.into_iter().enumerate() {
+            for (index, template) in templates::all(&*owner.value).into_iter().enumerate() {
                 let pods = Pods {
                     owner,
                     index,
@@ -166,15 +166,6 @@ impl<'a> World<'a> {
         for pods in self.pods.values().flatten() {
             facts.add(pods.owner.title(), Guarantee::Anchor, pods.owner);
         }
-    }
-}
-
-fn find_templates<'a>(value: &'a Value, found: &mut Vec<&'a Value>) {
-    match value {
-        Value::Object(_) if value["spec"]["containers"].is_array() => found.push(value),
-        Value::Object(fields) => fields.values().for_each(|field| find_templates(field, found)),
-        Value::Array(items) => items.iter().for_each(|item| find_templates(item, found)),
-        _ => {}
     }
 }
 
@@ -266,13 +257,9 @@ fn apply_patch(path: &str, target: &Value, objects: &mut [&mut Object]) -> Resul
 
 /// Gives an object the namespace in which it is applied, unless it is cluster-wide or has one.
 pub fn set_namespace(object: &mut Value, namespace: &str) {
-    let kind = text(&object["kind"]);
-    let is_cluster_wide = kind.starts_with("Cluster") && kind != "Cluster"
-        || kind.ends_with("Class")
-        || ["Namespace", "PersistentVolume"].contains(&kind);
-    if !is_cluster_wide
-        && object["metadata"].is_object()
+    if object["metadata"].is_object()
         && !object["metadata"]["namespace"].is_string()
+        && !kinds::is_cluster_wide(text(&object["apiVersion"]), text(&object["kind"]))
     {
         object["metadata"]["namespace"] = json!(namespace);
     }
@@ -291,23 +278,12 @@ pub fn entries(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
 }
 
 pub fn has_labels(wanted: &Value, labels: &Value) -> bool {
-    entries(wanted).all(|(key, value)| labels[key] == *value)
+    selectors::has_labels(wanted, |key| labels[key].as_str())
 }
 
 /// Whether a label selector matches. An empty selector matches everything.
 pub fn selects(selector: &Value, labels: &Value) -> bool {
-    let holds = |expression: &Value| {
-        let label = &labels[text(&expression["key"])];
-        match text(&expression["operator"]) {
-            "In" => items(&expression["values"]).contains(label),
-            "NotIn" => !items(&expression["values"]).contains(label),
-            "Exists" => !label.is_null(),
-            "DoesNotExist" => label.is_null(),
-            _ => false,
-        }
-    };
-    has_labels(&selector["matchLabels"], labels)
-        && items(&selector["matchExpressions"]).iter().all(holds)
+    selectors::selects(selector, |key| labels[key].as_str())
 }
 
 /// The label keys that a selector reads.

@@ -14,6 +14,8 @@ pub static RULE: Rule = Rule {
     ..rule!("weakened-security")
 };
 
+const ROOT_USER: &str = "the root user";
+
 fn check(cx: &Context, report: &mut Report) {
     let cluster = &cx.design.cluster;
     let level = cluster
@@ -56,8 +58,13 @@ fn check(cx: &Context, report: &mut Report) {
                 || locks_memory && cx.pools().any(|(_, pool)| pool.rdma.is_some());
             let Some(spec) = pods.spec().filter(|_| has_rdma) else { continue };
 
-            let mut found = violations(spec, cluster.pod_security.as_str());
-            found.retain(|(text, _)| !text.contains("IPC_LOCK"));
+            let mut found = violations(&pods.node, cluster.pod_security, cluster.minor());
+            for name in spec
+                .all("*.*.securityContext.capabilities.add.*")
+                .filter(|name| name.as_str() == "IPC_LOCK")
+            {
+                found.retain(|violation| violation.at != name.span);
+            }
             report.extend(exception(cx, &object.to_string(), &object.home, found, setting));
         }
     }
@@ -140,7 +147,7 @@ fn of_workload(cx: &Context, workload: &Workload) -> Vec<Violation> {
     let is_restricted = cx.design.cluster.pod_security == PodSecurity::Restricted;
     let mut found = Vec::new();
     if is_restricted && workload.user.is_none_or(|user| user == 0) {
-        found.push(("the root user".into(), workload.at.field("user")));
+        found.push(Violation::new(ROOT_USER, workload.at.field("user")));
     }
 
     let Some(rdma) =
@@ -151,11 +158,14 @@ fn of_workload(cx: &Context, workload: &Workload) -> Vec<Violation> {
     let standard = if is_restricted { "NET_BIND_SERVICE" } else { BASELINE_CAPABILITIES };
     for name in &workload.capabilities {
         if name != "IPC_LOCK" && !standard.split(' ').any(|allowed| allowed == name) {
-            found.push((format!("the capability `{name}`"), workload.at.field("capabilities")));
+            found.push(Violation::new(
+                format!("the capability `{name}`"),
+                workload.at.field("capabilities"),
+            ));
         }
     }
     if workload.rdma && rdma.mode == Rdma::Gke {
-        found.push(("a `hostPath` volume for GKE's NCCL plugin".into(), workload.at.head));
+        found.push(Violation::new("a `hostPath` volume for GKE's NCCL plugin", workload.at.head));
     }
     found
 }
@@ -167,11 +177,11 @@ fn exception(
     found: Vec<Violation>,
     setting: Span,
 ) -> Option<Diagnostic> {
-    let &(_, at) = found.first()?;
-    let mut needs = Vec::from_iter(found.into_iter().map(|(text, _)| text));
+    let at = found.first()?.at;
+    let mut needs = Vec::from_iter(found.into_iter().map(|violation| violation.setting));
     needs.dedup();
 
-    let help = if needs[0] == "the root user" {
+    let help = if needs[0] == ROOT_USER {
         "set `user = 1000`, or another user of the image"
     } else {
         "remove the setting, or use a namespace without a queue"

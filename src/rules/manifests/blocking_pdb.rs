@@ -45,9 +45,12 @@ fn replicas(cx: &Context, budget: &Object) -> i64 {
 
 /// Returns `minReplicas` of the object's HorizontalPodAutoscaler, or 0 if it is not set.
 fn min_replicas(cx: &Context, object: &Object) -> i64 {
-    let hpa = cx
-        .of_kind(&[kinds::HORIZONTAL_POD_AUTOSCALER])
-        .find(|hpa| hpa.root.str("spec.scaleTargetRef.name") == object.name);
+    let scales = |hpa: &&Object| {
+        let [kind, name] =
+            ["spec.scaleTargetRef.kind", "spec.scaleTargetRef.name"].map(|path| hpa.root.str(path));
+        hpa.home == object.home && kind == object.kind && name == object.name
+    };
+    let hpa = cx.of_kind(&[kinds::HORIZONTAL_POD_AUTOSCALER]).find(scales);
     hpa.and_then(|hpa| hpa.root.int("spec.minReplicas")).unwrap_or(0)
 }
 

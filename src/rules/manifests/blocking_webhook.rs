@@ -31,10 +31,13 @@ fn blocking(webhook: &Node) -> Option<Diagnostic> {
     Some(diagnostic(webhook, resource))
 }
 
-/// Finds the `resources` entry that matches all pods, all jobs or all objects.
+/// Finds the `resources` entry that matches the creation of all pods, jobs or objects.
 fn pod_resource(webhook: &Node) -> Option<&Arc<Node>> {
     let rules = webhook
         .all("rules.*")
+        .filter(|rule| {
+            ["CREATE", "*"].iter().any(|operation| rule.has_value("operations.*", operation))
+        })
         .filter(|rule| ["", "*", "batch"].iter().any(|group| rule.has_value("apiGroups.*", group)));
     let mut resources = rules.flat_map(|rule| rule.list(&["resources"]));
     resources.find(|node| matches!(node.text(), Some("pods" | "*" | "*/*" | "jobs")))

@@ -76,14 +76,7 @@ fn has_classless_volume(cx: &Context) -> bool {
 fn has_default_class(cx: &Context) -> bool {
     cx.design.cluster.distribution.has(Capability::DefaultStorageClass)
         || cx.design.cluster.has(Existing::StorageDrivers)
-        || cx.of_kind(&[kinds::STORAGE_CLASS]).any(is_default)
-}
-
-fn is_default(class: &Object) -> bool {
-    class
-        .root
-        .annotation("storageclass.kubernetes.io/is-default-class")
-        .is_some_and(|value| value.as_str() == "true")
+        || cx.of_kind(&[kinds::STORAGE_CLASS]).any(|class| kinds::is_default_class(&*class.root))
 }
 
 fn unbound_reason(claim: &Node) -> &'static str {

@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
-use super::controls::{self, CAPABILITIES, RUNTIME_CLASSES, containers, text};
+use super::controls::{self, RUNTIME_CLASSES, text};
 use super::jobs::NETWORK_ANNOTATIONS;
 use crate::design::{Design, PodSecurity, Queue, Runtime};
 use crate::lower::kubernetes::Input;
 use crate::lower::kubernetes::scheduling::{gang_priority, priority_name, scheduler_name};
 use crate::lower::{Artifacts, patches};
+use crate::manifests::security::CAPABILITIES;
+use crate::manifests::templates::{self, containers};
 use crate::nodes::queues::requests::priority;
 use crate::nodes::{runtime, selector};
 
@@ -107,13 +109,8 @@ pub(crate) fn added_by_patches(level: PodSecurity, [before, after]: [&Value; 2])
     added
 }
 
-fn find_pods(value: &Value, pods: &mut Vec<Value>) {
-    match value {
-        _ if value["spec"]["containers"].is_array() => pods.push(value.clone()),
-        Value::Object(fields) => fields.values().for_each(|field| find_pods(field, pods)),
-        Value::Array(items) => items.iter().for_each(|item| find_pods(item, pods)),
-        _ => {}
-    }
+fn find_pods(object: &Value, pods: &mut Vec<Value>) {
+    pods.extend(templates::all(object).into_iter().cloned());
 }
 
 fn add_declarations<'a>(input: &Input<'a>, namespaces: &mut BTreeMap<String, Contents<'a>>) {

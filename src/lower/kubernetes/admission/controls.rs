@@ -8,12 +8,11 @@ use serde_json::{Value, json};
 use super::allowances::Allowances;
 use super::{allowed, validation, with_choices};
 use crate::design::PodSecurity;
-use crate::manifests::security::{BASELINE_CAPABILITIES, SAFE_SYSCTLS, SELINUX_TYPES};
+use crate::manifests::security::{self, APPARMOR, Demand, Field, HOST_PORTS, Owner};
+use crate::manifests::templates::containers;
+use crate::manifests::tree::Tree;
 
-pub const CAPABILITIES: &str = "securityContext.capabilities.add.*";
 pub const RUNTIME_CLASSES: &str = "runtimeClassName";
-const HOST_PORTS: &str = "ports.*.hostPort";
-const APPARMOR: &str = "container.apparmor.security.beta.kubernetes.io/";
 
 /// These volumes reach nothing outside the namespace.
 const OWN_VOLUMES: [&str; 7] = [
@@ -26,60 +25,11 @@ const OWN_VOLUMES: [&str; 7] = [
     "secret",
 ];
 
-/// The parts of a pod that have a field.
-#[derive(Clone, Copy)]
-enum Owner {
-    Spec,
-    Containers,
-    Both,
-}
-
-/// A field that can be unset, or have one of some values.
-struct Field {
-    owner: Owner,
-    path: String,
-    values: &'static str,
-}
-
+/// The policy also restricts RuntimeClasses, at every level.
 fn fields(level: PodSecurity) -> Vec<Field> {
-    use Owner::{Both, Containers, Spec};
-
-    let field = |owner, path: &str, values| Field { owner, path: path.into(), values };
-    let mut fields = vec![field(Spec, RUNTIME_CLASSES, "")];
-    let capabilities = match level {
-        PodSecurity::Privileged => return fields,
-        PodSecurity::Baseline => BASELINE_CAPABILITIES,
-        PodSecurity::Restricted => "NET_BIND_SERVICE",
-    };
-
-    fields.extend([
-        field(Spec, "hostNetwork", "false"),
-        field(Spec, "hostPID", "false"),
-        field(Spec, "hostIPC", "false"),
-        field(Spec, "securityContext.sysctls.*.name", SAFE_SYSCTLS),
-        field(Containers, "securityContext.privileged", "false"),
-        field(Containers, CAPABILITIES, capabilities),
-        field(Containers, "securityContext.procMount", "Default"),
-        field(Containers, HOST_PORTS, "0"),
-        field(Both, "securityContext.windowsOptions.hostProcess", "false"),
-        field(Both, "securityContext.appArmorProfile.type", "RuntimeDefault Localhost"),
-        field(Both, "securityContext.seccompProfile.type", "RuntimeDefault Localhost"),
-        field(Both, "securityContext.seLinuxOptions.type", SELINUX_TYPES),
-        field(Both, "securityContext.seLinuxOptions.user", ""),
-        field(Both, "securityContext.seLinuxOptions.role", ""),
-    ]);
-    for handler in [
-        "livenessProbe",
-        "readinessProbe",
-        "startupProbe",
-        "lifecycle.postStart",
-        "lifecycle.preStop",
-    ] {
-        for action in ["httpGet", "tcpSocket"] {
-            fields.push(field(Containers, &format!("{handler}.{action}.host"), ""));
-        }
-    }
-    fields
+    let mut all = vec![Field::new(Owner::Spec, RUNTIME_CLASSES, "")];
+    all.extend(security::fields(level));
+    all
 }
 
 impl Field {
@@ -110,72 +60,48 @@ impl Field {
     }
 
     fn add_exceptions(&self, spec: &Value, allowances: &mut Allowances) {
-        let owners = match self.owner {
-            Owner::Spec => vec![spec],
-            Owner::Containers => containers(spec),
-            Owner::Both => [containers(spec), vec![spec]].concat(),
-        };
-        for value in owners.into_iter().flat_map(|owner| at(owner, &self.path)).map(text) {
-            if !value.is_empty() && !self.values.split(' ').any(|standard| standard == value) {
-                allowances.add(&self.path, value);
-            }
-        }
+        allowances.extend(&self.path, self.offenders(spec).into_iter().map(text));
     }
 }
 
-/// A setting that the level `restricted` demands of every container.
-struct Demand {
-    name: &'static str,
-    /// Reads the security contexts `own` and `shared`, of the container and of its pod.
-    test: &'static str,
-    is_met: fn(own: &Value, shared: &Value) -> bool,
-    message: &'static str,
-}
-
-const DEMANDS: [Demand; 4] = [
-    Demand {
-        name: "allowPrivilegeEscalation",
-        test: "own.?allowPrivilegeEscalation.orValue(true) == false",
-        is_met: |own, _| own["allowPrivilegeEscalation"] == false,
-        message: "set securityContext.allowPrivilegeEscalation to false in every container",
-    },
-    Demand {
-        name: "capabilities.drop",
-        test: "'ALL' in own.?capabilities.drop.orValue([])",
-        is_met: |own, _| at(own, "capabilities.drop.*").iter().any(|name| *name == "ALL"),
-        message: "set securityContext.capabilities.drop to [ALL] in every container",
-    },
-    Demand {
-        name: "runAsNonRoot",
-        test: "(has(own.runAsNonRoot) || has(shared.runAsNonRoot)) &&\n  \
-    [own, shared].all(x, x.?runAsNonRoot.orValue(true) && x.?runAsUser.orValue(1) != 0)",
-        is_met: |own, shared| {
-            let both = [own, shared];
-            both.iter().any(|x| x["runAsNonRoot"] == true)
-                && both.iter().all(|x| x["runAsNonRoot"] != false && x["runAsUser"] != 0)
-        },
-        message: "set securityContext.runAsNonRoot to true, and do not set runAsUser to 0",
-    },
-    Demand {
-        name: "seccompProfile",
-        test: "has(own.seccompProfile) || has(shared.seccompProfile)",
-        is_met: |own, shared| {
-            own["seccompProfile"].is_object() || shared["seccompProfile"].is_object()
-        },
-        message: "set securityContext.seccompProfile.type to RuntimeDefault",
-    },
-];
-
 impl Demand {
-    fn validation(&self) -> Validation {
+    /// Reads the security contexts `own` and `shared`, of the container and of its pod.
+    fn test(self) -> &'static str {
+        match self {
+            Self::NoEscalation => "own.?allowPrivilegeEscalation.orValue(true) == false",
+            Self::NoCapabilities => "'ALL' in own.?capabilities.drop.orValue([])",
+            Self::NoRoot => {
+                "(has(own.runAsNonRoot) || has(shared.runAsNonRoot)) &&\n  \
+                [own, shared].all(x, x.?runAsNonRoot.orValue(true) && x.?runAsUser.orValue(1) != 0)"
+            }
+            Self::Seccomp => "has(own.seccompProfile) || has(shared.seccompProfile)",
+        }
+    }
+
+    fn message(self) -> &'static str {
+        match self {
+            Self::NoEscalation => {
+                "set securityContext.allowPrivilegeEscalation to false in every container"
+            }
+            Self::NoCapabilities => {
+                "set securityContext.capabilities.drop to [ALL] in every container"
+            }
+            Self::NoRoot => {
+                "set securityContext.runAsNonRoot to true, and do not set runAsUser to 0"
+            }
+            Self::Seccomp => "set securityContext.seccompProfile.type to RuntimeDefault",
+        }
+    }
+
+    fn validation(self) -> Validation {
         let lines = [
-            &format!("'{}' in {} || variables.pods.all(pod,", self.name, allowed("waived")),
+            &format!("'{}' in {} || variables.pods.all(pod,", self.name(), allowed("waived")),
             "['containers', 'initContainers', 'ephemeralContainers'].all(list,",
             "pod.?spec[?list].orValue([]).map(c, c.?securityContext.orValue({})).all(own,",
             "[pod.?spec.securityContext.orValue({})].all(shared,",
-            &format!("{}))))", self.test),
+            &format!("{}))))", self.test()),
         ];
-        validation(lines.join("\n  "), self.message)
+        validation(lines.join("\n  "), self.message())
     }
 }
 
@@ -185,7 +111,7 @@ pub fn validations(level: PodSecurity) -> Vec<Validation> {
         all.extend([volumes(), claim_sizes(), apparmor()]);
     }
     if level == PodSecurity::Restricted {
-        all.extend(DEMANDS.iter().map(Demand::validation));
+        all.extend(Demand::ALL.into_iter().map(Demand::validation));
     }
     all
 }
@@ -264,18 +190,15 @@ pub fn add_exceptions(level: PodSecurity, pods: &[Value], allowances: &mut Allow
             continue;
         }
 
-        for volume in at(spec, "volumes.*") {
+        for volume in spec.find("volumes.*") {
             allowances.extend("volumes", volume_name(volume));
-            allowances.extend("ephemeralSizes", at(volume, CLAIM_SIZE).into_iter().map(text));
+            allowances.extend("ephemeralSizes", volume.find(CLAIM_SIZE).into_iter().map(text));
         }
         add_defaulted_fields(pod, allowances);
 
-        for demand in DEMANDS.iter().filter(|_| level == PodSecurity::Restricted) {
-            let is_met = |container: &&Value| {
-                (demand.is_met)(&container["securityContext"], &spec["securityContext"])
-            };
-            if !containers(spec).iter().all(is_met) {
-                allowances.add("waived", demand.name);
+        for demand in Demand::ALL.into_iter().filter(|_| level == PodSecurity::Restricted) {
+            if !containers(spec).into_iter().all(|container| demand.is_met(container, spec)) {
+                allowances.add("waived", demand.name());
             }
         }
     }
@@ -286,7 +209,7 @@ fn add_defaulted_fields(pod: &Value, allowances: &mut Allowances) {
     if pod["spec"]["hostNetwork"] == true {
         let ports = containers(&pod["spec"])
             .into_iter()
-            .flat_map(|container| at(container, "ports.*.containerPort"));
+            .flat_map(|container| container.find("ports.*.containerPort"));
         allowances.extend(HOST_PORTS, ports.map(text));
     }
 
@@ -297,27 +220,7 @@ fn add_defaulted_fields(pod: &Value, allowances: &mut Allowances) {
     }
 }
 
-pub fn containers(spec: &Value) -> Vec<&Value> {
-    [at(spec, "containers.*"), at(spec, "initContainers.*")].concat()
-}
-
-/// The values at a path, in which `*` stands for the items of a list.
-fn at<'a>(root: &'a Value, path: &str) -> Vec<&'a Value> {
-    let mut values = vec![root];
-    for step in path.split('.') {
-        values = match step {
-            "*" => values.into_iter().filter_map(Value::as_array).flatten().collect(),
-            key => values.into_iter().filter_map(|value| value.get(key)).collect(),
-        };
-    }
-    values
-}
-
 /// A scalar as CEL's `string` prints it.
 pub fn text(value: &Value) -> String {
-    match value {
-        Value::Null => String::new(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
+    value.scalar().into_owned()
 }

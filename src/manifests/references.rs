@@ -1,0 +1,81 @@
+//! Finds the objects that an object names. Pod templates have the same fields in every kind, at any
+//! depth, so the name of a field identifies a reference.
+
+use super::tree::Tree;
+
+pub(crate) struct Target<'a, T> {
+    pub kind: &'static str,
+    /// `None` for a cluster-wide object.
+    pub namespace: Option<&'a str>,
+    pub name: &'a T,
+    /// Whether the object also works without the target.
+    pub is_optional: bool,
+}
+
+/// The references below `tree`, which is a part of an object in `namespace`.
+pub(crate) fn find<'a, T: Tree>(tree: &'a T, namespace: Option<&'a str>) -> Vec<Target<'a, T>> {
+    let mut found = Vec::new();
+    for (key, value) in tree.fields() {
+        found.extend(by_name(key, value, namespace));
+        for item in value.items().chain([value]) {
+            found.extend(by_record(key, item, namespace));
+        }
+        found.extend(find(value, namespace));
+    }
+
+    found.extend(tree.items().flat_map(|item| find(item, namespace)));
+    found.retain(|target| !target.name.string().is_empty());
+    found
+}
+
+/// A field whose value is the name.
+fn by_name<'a, T: Tree>(key: &str, name: &'a T, own: Option<&'a str>) -> Option<Target<'a, T>> {
+    let (kind, namespace) = match key {
+        "priorityClassName" => ("PriorityClass", None),
+        "runtimeClassName" => ("RuntimeClass", None),
+        "storageClassName" => ("StorageClass", None),
+        "volumeName" => ("PersistentVolume", None),
+        "deviceClassName" => ("DeviceClass", None),
+        "gatewayClassName" => ("GatewayClass", None),
+        "serviceAccountName" => ("ServiceAccount", own),
+        "claimName" => ("PersistentVolumeClaim", own),
+        "resourceClaimName" => ("ResourceClaim", own),
+        "resourceClaimTemplateName" => ("ResourceClaimTemplate", own),
+        "kueue.x-k8s.io/queue-name" => ("LocalQueue", own),
+        "kueue.x-k8s.io/priority-class" => ("WorkloadPriorityClass", None),
+        "clusterQueue" => ("ClusterQueue", None),
+        "topologyName" => ("Topology", None),
+        "queue" | "kai.scheduler/queue" => ("Queue", None),
+        _ => return None,
+    };
+    Some(Target { kind, namespace, name, is_optional: false })
+}
+
+/// A field with a record, which can also name another namespace or kind.
+fn by_record<'a, T: Tree>(key: &str, record: &'a T, own: Option<&'a str>) -> Option<Target<'a, T>> {
+    let (kind, path) = match key {
+        "configMap" | "configMapRef" | "configMapKeyRef" => ("ConfigMap", "name"),
+        "secret" => ("Secret", "secretName"),
+        "secretRef" | "secretKeyRef" => ("Secret", "name"),
+        "flavors" => ("ResourceFlavor", "name"),
+        "scaleTargetRef" => ("Deployment", "name"),
+        "backend" => ("Service", "service.name"),
+        "backendRefs" => ("Service", "name"),
+        "parentRefs" => ("Gateway", "name"),
+        "issuerRef" => ("Issuer", "name"),
+        "roleRef" => ("Role", "name"),
+        _ => return None,
+    };
+    if !["", kind].contains(&record.string_of("kind")) {
+        return None;
+    }
+
+    let namespace =
+        record.field("namespace").map(Tree::string).or(own).filter(|_| kind != "ResourceFlavor");
+    Some(Target {
+        kind,
+        namespace,
+        name: record.find(path).pop()?,
+        is_optional: record.holds("optional", "true"),
+    })
+}
