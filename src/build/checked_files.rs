@@ -16,14 +16,20 @@ impl Builder<'_, '_> {
             design.cluster = Cluster { existing: Existing::ALL.to_vec(), sound: true, ..defaults };
             design.pools.push(self.default_pool());
         }
+
+        let holder = self.holder(design, head);
+        if design.workloads.iter().all(|workload| workload.at.source != holder.at.source) {
+            design.workloads.push(holder);
+        }
+    }
+
+    /// A workload for objects that no `manifest` declaration includes.
+    pub(super) fn holder(&self, design: &Design, head: Span) -> Workload {
         let mut node = Node::empty(&Workload::SHAPE, head, "".into());
         node.model = Workload::SHAPE.model(WorkloadWord::Manifest.as_str());
         let (name, source) = (CHECKED_FILES.replace('_', "-"), format!("workload.{CHECKED_FILES}"));
         let at = Origin { source: source.into(), head, whole: head, ..Origin::default() };
-        let defaults = self.workload(design, &reader(node));
-        if design.workloads.iter().all(|workload| workload.at.source != at.source) {
-            let namespace = name.clone();
-            design.workloads.push(Workload { name, namespace, sound: true, at, ..defaults });
-        }
+        let defaults = self.workload(design, &self.reader(Rc::new(node), &Cell::new(true)));
+        Workload { namespace: name.clone(), name, sound: true, at, ..defaults }
     }
 }

@@ -291,6 +291,11 @@ impl<'l> Builder<'_, 'l> {
         design.gateways = self.read_all(&objects["gateway"], |r| self.gateway(&design, r)).into();
         design.addons = self.read_all(&objects["addon"], |r| self.addon(r)).into();
         design.patches = self.read_all(&objects["patch"], |r| crate::design::Patch::read(r));
+        if !design.patches.is_empty()
+            || design.workloads.iter().any(|own| own.word() == WorkloadWord::Manifest)
+        {
+            design.holder = Some(self.holder(&design, crate::design::GENERATED));
+        }
         if design.workloads.iter().any(model::may_serve) {
             design.models = self.language_models();
         }

@@ -56,8 +56,7 @@ pub(super) fn finish(c: &mut Compilation, levels: &Levels) {
     };
     let survey = c.manifests[index].survey.clone().unwrap_or_default();
     if !c.diagnostics.iter().any(|d| is_design_error(&survey, d)) {
-        let found = check_with_bundle(c, index, &survey);
-        c.report(Stage::Bundle, found, levels);
+        check_with_bundle(c, index, &survey, levels);
     }
 
     let mut notes = skipped_notes(&survey, &c.sources);
@@ -74,14 +73,12 @@ fn is_design_error(survey: &Survey, d: &Diagnostic) -> bool {
 }
 
 /// The bundle is generated without the checked files, which are the manifest at `index`.
-fn check_with_bundle(c: &mut Compilation, index: usize, survey: &Survey) -> Vec<Diagnostic> {
+fn check_with_bundle(c: &mut Compilation, index: usize, survey: &Survey, levels: &Levels) {
     let checked = c.manifests.remove(index);
-    let (bundle, mut found) = if survey.has_design { patched(c) } else { Default::default() };
+    let (bundle, applied) = if survey.has_design { patched(c) } else { Default::default() };
     c.manifests.insert(index, checked);
 
-    found.extend(super::references::examine(c, &bundle));
-    found.extend(super::pod_security::examine(c, &bundle));
-    found
+    c.check_objects(&bundle, applied, levels);
 }
 
 /// Explains why the files that the user named were skipped. It is an error if the input has nothing

@@ -3,6 +3,7 @@
 
 mod crds;
 pub(crate) mod files;
+mod final_objects;
 mod pending;
 mod pod_security;
 pub(crate) mod references;
@@ -14,6 +15,7 @@ use crate::Compilation;
 use crate::base::{Severity, Sources};
 use crate::compile::{self, Request};
 use crate::lang::Options;
+use crate::lower::patches::Applied;
 use crate::lower::{Artifacts, patched};
 use crate::rules::levels::Levels;
 use crate::rules::pipeline::Stage;
@@ -56,7 +58,10 @@ impl Compilation {
     #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI uses it"))]
     pub(crate) fn check_patches(&mut self, levels: &Levels) {
         if !self.design.patches.is_empty() && !self.has_errors() {
-            let (known, found) = (self.diagnostics.len(), patched(self).1);
+            let (bundle, Applied { diagnostics: mut found, changes }) = patched(self);
+            found.extend(final_objects::examine(self, &bundle, &changes, &[]));
+
+            let known = self.diagnostics.len();
             self.report(Stage::Command, found, levels);
             let added = self.diagnostics.split_off(known);
             self.diagnostics.extend(added.into_iter().filter(|d| d.severity == Severity::Error));
@@ -70,11 +75,17 @@ impl Compilation {
         if !self.waits_for_bundle() {
             return None;
         }
-        let (bundle, mut diagnostics) = patched(self);
-        diagnostics.extend(references::examine(self, &bundle));
-        diagnostics.extend(pod_security::examine(self, &bundle));
-        self.report(Stage::Bundle, diagnostics, levels);
+        let (bundle, applied) = patched(self);
+        self.check_objects(&bundle, applied, levels);
         Some(bundle)
+    }
+
+    fn check_objects(&mut self, bundle: &Artifacts, applied: Applied, levels: &Levels) {
+        let Applied { mut diagnostics, changes } = applied;
+        diagnostics.extend(references::examine(self, bundle));
+        diagnostics.extend(pod_security::examine(self, bundle));
+        diagnostics.extend(final_objects::examine(self, bundle, &changes, &diagnostics));
+        self.report(Stage::Bundle, diagnostics, levels);
     }
 
     /// Returns whether [`Compilation::check_bundle`] has anything to check.

@@ -83,7 +83,10 @@ fn compile_with_added(target: &Target, arguments: &Arguments) -> Result<Compilat
     let lines = arguments.add.join("\n");
     let sources = Overlay { disk: &target.disk, entry: &target.entry, lines, file: None };
     let common = &arguments.common;
-    super::options::compile_with(&sources, target, common, options(target, common)?, false)
+    let mut c =
+        super::options::compile_with(&sources, target, common, options(target, common)?, false)?;
+    c.nodes.apply_patches(&c.design, &c.manifests);
+    Ok(c)
 }
 
 /// Prints and optionally draws the placement. Returns whether everything fits.

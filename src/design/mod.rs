@@ -182,6 +182,9 @@ impl Origin {
 #[derive(Clone, Debug, PartialEq, Default, Serialize)]
 #[allow(missing_docs, reason = "the fields are named after declaration kinds")]
 pub struct Design {
+    /// The workload that holds the generated objects while the manifest rules check them.
+    #[serde(skip)]
+    pub(crate) holder: Option<Workload>,
     pub cluster: Cluster,
     /// The distinct systems of hosts and racks. Thousands of hosts can share a few systems.
     #[serde(skip)]

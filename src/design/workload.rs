@@ -319,6 +319,9 @@ shape! {
 /// The name of the workload that owns the files of `aic check FILE`.
 pub(crate) const CHECKED_FILES: &str = "checked_manifest";
 
+/// The start of the source of generated objects. No file has this ID.
+pub(crate) const GENERATED: Span = Span { file: crate::base::FileId(!0), start: 0, end: 0 };
+
 /// The maximum number of jobs per declaration.
 pub const MOST_JOBS: i64 = 1000;
 

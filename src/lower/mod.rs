@@ -128,8 +128,8 @@ pub(crate) fn prepared(c: &Compilation) -> Artifacts {
     artifacts
 }
 
-/// Like [`unmirrored`], but also returns the diagnostics of the patches.
-pub(crate) fn patched(compilation: &Compilation) -> (Artifacts, Vec<crate::base::Diagnostic>) {
+/// Like [`unmirrored`], but also returns what the patches have done.
+pub(crate) fn patched(compilation: &Compilation) -> (Artifacts, patches::Applied) {
     let mut artifacts = Artifacts::default();
     kubernetes::lower(compilation, &mut artifacts);
     install::lower(compilation, &mut artifacts);
@@ -151,9 +151,9 @@ pub(crate) fn patched(compilation: &Compilation) -> (Artifacts, Vec<crate::base:
     users::lower(compilation, &mut artifacts);
     artifacts.stream("plan.json", plan::write);
     readme::lower(compilation, &mut artifacts);
-    let diagnostics = patches::apply(compilation, &mut artifacts);
+    let applied = patches::apply(compilation, &mut artifacts);
     install::ready::lower(compilation, &mut artifacts);
-    (artifacts, diagnostics)
+    (artifacts, applied)
 }
 
 #[doc(hidden)]

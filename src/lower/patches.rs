@@ -5,12 +5,13 @@ use serde_json::Value;
 use super::kubernetes::admission;
 use super::object::Document;
 use super::{Artifacts, Content};
+use crate::Compilation;
 use crate::base::names::{list_of, matches, nearest};
 use crate::base::{Diagnostic, Severity, Span};
 use crate::design::Patch;
+use crate::manifests::templates;
 use crate::objects::merge;
 use crate::openapi::{Fault, table};
-use crate::{Compilation, versions};
 
 /// Fields of pods, controllers and the kubelet that affect placement.
 const SCHEDULING_FIELDS: &[&str] = &[
@@ -42,23 +43,42 @@ const SCHEDULING_FIELDS: &[&str] = &[
     "hard",
 ];
 
-/// Returns at most one diagnostic per patch.
-pub fn apply(c: &Compilation, artifacts: &mut Artifacts) -> Vec<Diagnostic> {
-    let minor = versions::minor(&c.design.cluster.kubernetes).unwrap_or(u32::MAX);
-    c.design
-        .patches
-        .iter()
-        .zip(&c.addons.patches)
-        .filter_map(|(patch, body)| apply_patch(c, patch, body, minor, artifacts))
-        .collect()
+/// What the patches have done.
+#[derive(Default)]
+pub(crate) struct Applied {
+    /// At most one for each patch.
+    pub diagnostics: Vec<Diagnostic>,
+    /// The changed objects of the cluster, in the order of the patches.
+    pub changes: Vec<Change>,
+}
+
+pub(crate) struct Change {
+    pub before: Document,
+    pub patch: Span,
+}
+
+pub fn apply(c: &Compilation, artifacts: &mut Artifacts) -> Applied {
+    let mut applied = Applied::default();
+    for (patch, body) in c.design.patches.iter().zip(&c.addons.patches) {
+        applied.diagnostics.extend(apply_patch(c, patch, body, artifacts, &mut applied.changes));
+    }
+    applied
+}
+
+/// Whether the bundle applies a document to the cluster. The manifest rules check such objects.
+pub(crate) fn is_applied(path: &str, value: &Value) -> bool {
+    path.starts_with("kubernetes/")
+        && [&value["apiVersion"], &value["kind"], &value["metadata"]["name"]]
+            .iter()
+            .all(|field| field.is_string())
 }
 
 fn apply_patch(
     c: &Compilation,
     patch: &Patch,
     body: &Value,
-    minor: u32,
     artifacts: &mut Artifacts,
+    changes: &mut Vec<Change>,
 ) -> Option<Diagnostic> {
     let at = ["merge", "json", "file"].into_iter().find_map(|field| patch.at.set(field))?;
     let (mut others, mut is_matched, mut unchecked) = (Vec::new(), false, None);
@@ -73,7 +93,11 @@ fn apply_patch(
             }
             is_matched = true;
             let before = document.value.clone();
-            match patch_document(document, body, minor, at) {
+            if is_applied(path, &before) {
+                changes.push(Change { before: document.clone(), patch: at });
+            }
+
+            match patch_document(c, path, document, body, at) {
                 Ok(reason) => {
                     unchecked = unchecked.or(reason);
                     weakening = weakening.or_else(|| {
@@ -184,9 +208,10 @@ pub fn names(path: &str, value: &Value) -> Vec<String> {
 
 /// Returns what could not be checked, or why the patch is invalid.
 fn patch_document(
+    c: &Compilation,
+    path: &str,
     document: &mut Document,
     body: &Value,
-    minor: u32,
     at: Span,
 ) -> Result<Option<String>, String> {
     let (old, new) = (&document.value, patched(&document.value, body)?);
@@ -194,10 +219,17 @@ fn patch_document(
     let unchecked = if new.is_null() {
         Some("the checks assume that the deleted object exists".into())
     } else {
-        let no_schema = validate(old, &new, minor)?;
+        let no_schema = validate(old, &new, c.design.cluster.minor(), is_applied(path, old))?;
+        if body.is_object() {
+            require_images(old, &new)?;
+        }
+
+        let is_placed =
+            path.starts_with("kubernetes/workloads/") && !templates::all(old).is_empty();
         let field = SCHEDULING_FIELDS
             .iter()
-            .find(|field| old["rules"].is_null() && find_all(old, field) != find_all(&new, field));
+            .filter(|_| !is_placed && old["rules"].is_null())
+            .find(|field| find_all(old, field) != find_all(&new, field));
         field.map(|field| format!("placement ignores its change to `{field}`")).or(no_schema)
     };
     let is_kept =
@@ -247,11 +279,16 @@ fn patched(old: &Value, body: &Value) -> Result<Value, String> {
     if new.is_object() || new.is_null() { Ok(new) } else { Err("the result is not a map".into()) }
 }
 
-fn validate(old: &Value, new: &Value, minor: u32) -> Result<Option<String>, String> {
+fn validate(
+    old: &Value,
+    new: &Value,
+    minor: u32,
+    has_rules: bool,
+) -> Result<Option<String>, String> {
     let known = table().validate(old, minor);
     for fault in table().validate(new, minor) {
         match &fault {
-            Fault::Refused(field, reason) if !known.contains(&fault) => {
+            Fault::Refused(field, reason) if !has_rules && !known.contains(&fault) => {
                 return Err(format!("`{field}` {reason}"));
             }
             Fault::Unknown | Fault::NotServed(_) => {
@@ -260,8 +297,14 @@ fn validate(old: &Value, new: &Value, minor: u32) -> Result<Option<String>, Stri
             _ => {}
         }
     }
-    let lists = ["containers", "initContainers"].into_iter().flat_map(|field| find_all(new, field));
-    match lists.filter_map(Value::as_array).flatten().find(|container| {
+    Ok(None)
+}
+
+/// A merge adds a container if its name is misspelled.
+fn require_images(old: &Value, new: &Value) -> Result<(), String> {
+    let mut containers =
+        templates::all(new).into_iter().flat_map(|pod| templates::containers(&pod["spec"]));
+    match containers.find(|container| {
         container["image"].is_null() && !find_all(old, "name").contains(&&container["name"])
     }) {
         Some(container) => Err(format!(
@@ -269,7 +312,7 @@ fn validate(old: &Value, new: &Value, minor: u32) -> Result<Option<String>, Stri
             change it",
             container["name"]
         )),
-        None => Ok(None),
+        None => Ok(()),
     }
 }
 
@@ -301,10 +344,9 @@ pub(crate) fn apply_to_copy(
     original: &Value,
     copy: &mut Document,
 ) -> Result<(), String> {
-    let minor = versions::minor(&c.design.cluster.kubernetes).unwrap_or(u32::MAX);
     for (patch, body) in c.design.patches.iter().zip(&c.addons.patches) {
         if !copy.value.is_null() && selects(patch, path, original) {
-            patch_document(copy, body, minor, patch.at.head).map_err(|reason| {
+            patch_document(c, path, copy, body, patch.at.head).map_err(|reason| {
                 format!("patch `{}` cannot be applied to this run: {reason}", patch.name)
             })?;
         }

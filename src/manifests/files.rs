@@ -115,7 +115,8 @@ impl Survey {
     /// 0 for the same file, 1 for the same directory, and 2 otherwise.
     pub fn distance(&self, a: FileId, b: FileId) -> u8 {
         let directory = |file| self.files.get(&file).map(|info| info.directory);
-        u8::from(a != b) + u8::from(directory(a) != directory(b))
+        let has_generated = [a, b].contains(&crate::design::GENERATED.file);
+        u8::from(a != b) + u8::from(directory(a) != directory(b) && !has_generated)
     }
 
     /// Whether the objects are in several directories, which may contain alternatives.

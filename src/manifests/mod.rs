@@ -3,6 +3,7 @@
 pub(crate) mod controllers;
 mod documents;
 pub(crate) mod files;
+mod generated;
 mod json;
 pub(crate) mod kinds;
 pub(crate) mod kustomize;

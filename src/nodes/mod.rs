@@ -8,6 +8,7 @@ pub(crate) mod defaults;
 pub(crate) mod failures;
 pub(crate) mod filter;
 pub mod levels;
+pub(crate) mod patched;
 pub mod placement;
 pub(crate) mod pods;
 pub mod queues;
@@ -81,6 +82,9 @@ pub struct Nodes {
     pub(crate) unbound_claims: Vec<placement::claims::Unbound>,
     /// Whether the pods that do not fit might do so without their local volumes.
     pub(crate) lacks_only_volumes: bool,
+    /// The changes of patches that `pods` does not have yet, and those that it has.
+    pub(crate) patches: Vec<patched::PatchedShape>,
+    pub(crate) applied_patches: Vec<patched::PatchedShape>,
     /// Distinct shapes.
     pub shapes: Table<NodeShape>,
     /// Labels that the bundle sets, by host.
@@ -193,6 +197,7 @@ impl Nodes {
             pool_of_host: self.pool_of_host.clone(),
             shape_of_host: self.shape_of_host.clone(),
             shared_claims: self.shared_claims.clone(),
+            applied_patches: self.applied_patches.clone(),
             shapes: self.shapes.clone(),
             labels: self.labels.clone(),
             taints: self.taints.clone(),
@@ -210,7 +215,12 @@ impl Nodes {
     /// Adds the pods of all workloads, without placing them.
     pub(crate) fn add_pods(&mut self, design: &Design, manifests: &[Manifest]) {
         self.pods = design.workloads.iter().map(|w| pods::of_workload(design, self, w)).collect();
-        self.drop_replaced_pods(design, manifests);
+        for patch in &self.applied_patches {
+            self.pods[patch.workload][patch.index] = patch.shape.clone();
+        }
+        for manifest in manifests {
+            self.drop_replaced_pods(design, manifest);
+        }
         manifests
             .iter()
             .for_each(|manifest| self.pods[manifest.workload] = pods::of_manifest(manifest));
@@ -219,12 +229,11 @@ impl Nodes {
 
     /// A file passed to `aic check` may contain a new version of a generated object. Its pods then
     /// replace the workload's pods.
-    fn drop_replaced_pods(&mut self, design: &Design, manifests: &[Manifest]) {
-        let Some(checked) = manifests.iter().find(|manifest| {
-            design.workloads[manifest.workload].at.path() == crate::manifests::ASKED
-        }) else {
+    fn drop_replaced_pods(&mut self, design: &Design, checked: &Manifest) {
+        if design.workloads[checked.workload].at.path() != crate::manifests::ASKED {
             return;
-        };
+        }
+
         for (workload, shapes) in design.workloads.iter().zip(&mut self.pods) {
             let is_replaced = |shape: &PodShape| {
                 checked.named(&shape.name).any(|object| {

@@ -483,6 +483,12 @@ pub fn run(context: &Context, report: &mut Report) -> usize {
     count
 }
 
+/// Like [`run`], without the rules that read no object.
+pub(crate) fn run_on_objects(context: &Context, report: &mut Report) {
+    collect(context, &passed_by_plan(&Report::default()), report);
+    consequences::remove(context, None, &mut report.diagnostics);
+}
+
 /// The codes of the rules that read only the plan, and have no diagnostic in `report`.
 pub(crate) fn passed_by_plan(report: &Report) -> Vec<&'static str> {
     let codes = all().filter(|rule| rule.reads_only_plan).map(|rule| rule.code);

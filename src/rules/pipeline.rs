@@ -13,7 +13,7 @@ use super::levels::Levels;
 use super::{Context, consequences};
 use crate::base::{Diagnostic, Report, Severity, SourceMap};
 use crate::lang::{Allowed, codes};
-use crate::rules::{self, Rule};
+use crate::rules::{self};
 
 /// The step that found the diagnostics.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -45,12 +45,13 @@ pub(crate) fn select(
     let has_errors = found.has_errors();
     let bundle_follows = !cx.manifests.is_empty() || !cx.design.patches.is_empty();
     let is_due = |allow: &&Allowed| {
-        let needs_bundle = rules::resolve(&allow.code).is_some_and(Rule::is_of_bundle);
+        let is_rule = rules::resolve(&allow.code).is_some();
         match stage {
             // An error can keep a rule from reporting, so only unknown names are certain.
             Stage::Design if has_errors => !is_code(&allow.code),
-            Stage::Design => !(bundle_follows && needs_bundle),
-            Stage::Bundle => needs_bundle,
+            // Any rule can report a generated object.
+            Stage::Design => !(bundle_follows && is_rule),
+            Stage::Bundle => is_rule && !has_errors,
             Stage::Command => false,
         }
     };

@@ -28,10 +28,14 @@ pub(super) enum Coverage {
 pub(crate) enum OnManifests {
     /// The rule sees pods and PVCs as workloads and volumes. See `projection`.
     Projected,
+    /// The rule compares the user's objects with the bundle, so it skips generated objects.
+    OnlyWritten,
     /// The rule also runs without a design.
     Standalone,
     /// The API server rejects the object, so rules newer than 0.1.0 skip it.
     Rejection,
+    /// It is the scheduler that rejects the pods. The API server accepts the object.
+    Pending,
     /// The rule skips rejected objects, although it is from 0.1.0.
     FollowsRejection,
     /// The rule assumes that all objects exist at once, so it skips files in several directories.

@@ -3,5 +3,6 @@
 pub mod api_server;
 pub mod containers;
 pub mod documents;
+mod final_objects;
 mod included;
 pub mod loose_files;

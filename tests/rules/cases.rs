@@ -106,6 +106,17 @@ fn add(files: &mut Files, name: &str, line: &str) {
     text.push('\n');
 }
 
+/// The YAML files in which a manifest rule finds a fault.
+pub fn wrong_manifests() -> Vec<String> {
+    let faulty =
+        cases().into_iter().filter(|case| case.codes.iter().any(|code| code.starts_with("AIC16")));
+    faulty
+        .flat_map(|case| case.wrong)
+        .filter(|(path, _)| path.ends_with(".yaml"))
+        .map(|(_, text)| text)
+        .collect()
+}
+
 fn compile(case: &Case, files: &Files) -> Compilation {
     let mut levels = Levels::default();
     // The shared design has a volume that only some cases mount.

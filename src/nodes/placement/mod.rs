@@ -151,6 +151,12 @@ pub fn place(design: &Design, manifests: &[Manifest], nodes: &mut Nodes) {
     }
     let mut pods = std::mem::take(&mut nodes.pods);
     candidates(design, nodes, &mut pods);
+    for patch in &nodes.applied_patches {
+        let Some(hosts) = &patch.hosts else { continue };
+        let fits =
+            |host: &HostId| nodes.allocatable(*host).is_some_and(|free| patch.shape.fits(free));
+        pods[patch.workload][patch.index].candidates = hosts.iter().copied().filter(fits).collect();
+    }
     manifests.iter().for_each(|manifest| {
         candidates_of_manifest(design, nodes, (manifest, manifests), &mut pods[manifest.workload])
     });

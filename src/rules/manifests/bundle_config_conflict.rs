@@ -3,7 +3,7 @@ use crate::design::{Design, Existing};
 use crate::manifests::Object;
 use crate::manifests::kinds;
 use crate::manifests::yaml::Node;
-use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
 
 pub static RULE: Rule = Rule {
     code: "AIC1623",
@@ -13,6 +13,7 @@ pub static RULE: Rule = Rule {
     since: "0.2.0",
     check: Plain(check),
     in_design: Unwritable("cluster_policy"),
+    on_manifests: &[OnlyWritten],
     ..rule!("bundle-config-conflict")
 };
 

@@ -8,6 +8,6 @@ pub static RULE: Rule = Rule {
     since: "0.1.0",
     check: Bundle,
     in_design: By(&rdma::training_without_rdma::RULE),
-    on_manifests: &[NoPlaceholders],
+    on_manifests: &[OnlyWritten, NoPlaceholders],
     ..rule!("manifest-incomplete")
 };

@@ -274,6 +274,7 @@ fn check_quota(cx: &Context, quota: &Object, group: &ManifestPods) -> Option<Dia
                         group.object
                     ),
                 )
+                .at(quota.root.span_at("spec.hard"), "the quota")
                 .help(
                     "set the value in the container's `resources`, or add a LimitRange with \
                     defaults",

@@ -12,7 +12,7 @@ pub static RULE: Rule = Rule {
     since: "0.2.0",
     check: Plain(check),
     in_design: ByLanguage("AIC0106"),
-    on_manifests: &[Standalone, NoPlaceholders],
+    on_manifests: &[OnlyWritten, Standalone, NoPlaceholders],
     ..rule!("missing-crd-schema")
 };
 

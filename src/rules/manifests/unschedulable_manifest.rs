@@ -17,7 +17,7 @@ pub static RULE: Rule = Rule {
     since: "0.1.0",
     check: Plain(check),
     in_design: By(&workloads::host_fit::RULE),
-    on_manifests: &[FollowsRejection],
+    on_manifests: &[Pending, FollowsRejection],
     ..rule!("unschedulable-manifest")
 };
 

@@ -1,0 +1,109 @@
+//! Selects the generated objects that a patch or a user manifest can affect.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::Compilation;
+use crate::base::{Diagnostic, Span};
+use crate::lower::Artifacts;
+use crate::lower::object::Document;
+use crate::lower::patches::{Change, is_applied};
+use crate::manifests::tree::Tree;
+use crate::manifests::{Object, kinds};
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Identity<'a> {
+    name: &'a str,
+    /// Empty for a cluster-wide object.
+    namespace: &'a str,
+    kind: &'a str,
+    group: &'a str,
+}
+
+impl<'a> Identity<'a> {
+    pub fn of(Document { value, .. }: &'a Document) -> Self {
+        let [name, namespace] = ["name", "namespace"].map(|key| value["metadata"].string_of(key));
+        Self {
+            name,
+            namespace,
+            kind: value.string_of("kind"),
+            group: kinds::group_of(value.string_of("apiVersion")),
+        }
+    }
+
+    pub fn of_object(object: &'a Object) -> Self {
+        let is_cluster_wide = kinds::is_cluster_wide(&object.api_version, &object.kind);
+        let namespace = if is_cluster_wide { "" } else { &object.home };
+        Self { name: &object.name, namespace, kind: &object.kind, group: object.group() }
+    }
+}
+
+pub(super) struct Selection<'a> {
+    /// The objects as the declarations ask for them.
+    pub declared: Vec<&'a Document>,
+    /// The objects as the cluster receives them.
+    pub applied: Vec<&'a Document>,
+    pub duplicates: Vec<Diagnostic>,
+}
+
+impl<'a> Selection<'a> {
+    pub fn new(c: &Compilation, bundle: &'a Artifacts, changes: &'a [Change]) -> Self {
+        let mut duplicates = Vec::new();
+        let mut applied = BTreeMap::new();
+        for (path, document) in bundle.documents_under("kubernetes/") {
+            let identity = Identity::of(document);
+            if is_applied(path, &document.value)
+                && let Some(first) = applied.insert(identity, document)
+            {
+                duplicates.push(duplicate(identity, document.span, first.span));
+            }
+        }
+
+        // Of several changes to one object, the first one has the declared version.
+        let mut originals = BTreeMap::from_iter(
+            changes.iter().rev().map(|change| (Identity::of(&change.before), &change.before)),
+        );
+        let mut namespaces = BTreeSet::from_iter(originals.keys().map(|own| own.namespace));
+        let of_workloads =
+            BTreeSet::from_iter(c.design.workloads.iter().map(|own| &*own.namespace));
+        if namespaces.remove("") {
+            namespaces.extend(&of_workloads);
+        }
+
+        for manifest in &c.manifests {
+            for object in &manifest.objects {
+                let identity = Identity::of_object(object);
+                let home =
+                    if object.is(kinds::NAMESPACE) { identity.name } else { identity.namespace };
+                namespaces.extend(of_workloads.get(home));
+
+                // A file of the command line can be a new version of a generated object.
+                originals.remove(&identity);
+                if let Some(generated) =
+                    applied.remove(&identity).filter(|_| manifest.survey.is_none())
+                {
+                    let included = c.design.workloads[manifest.workload].at.field("file");
+                    let found =
+                        duplicate(identity, object.root.span_at("metadata.name"), generated.span);
+                    duplicates.push(found.at(included, "included here"));
+                }
+            }
+        }
+
+        applied.retain(|own, _| namespaces.contains(own.namespace) || originals.contains_key(own));
+        let mut declared = applied.clone();
+        declared.extend(originals);
+        Self {
+            declared: declared.into_values().collect(),
+            applied: applied.into_values().collect(),
+            duplicates,
+        }
+    }
+}
+
+fn duplicate(Identity { kind, name, .. }: Identity, again: Span, generated: Span) -> Diagnostic {
+    Diagnostic::warning("AIC1618", format!("{kind} `{name}` is defined twice"))
+        .at(again, "defined again here")
+        .at(generated, "generated for this declaration")
+        .why("one object overwrites the other, and Kustomize rejects duplicates")
+        .help("use another name, or change the generated object with a `patch`")
+}

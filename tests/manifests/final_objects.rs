@@ -1,0 +1,212 @@
+//! An object gets the same checks, whether it is generated, patched, included or given as a file.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use aic::base::{FileId, Severity, parallel};
+use serde_json::{Value, json};
+
+use crate::bundle::combinations::generator;
+use crate::common::{
+    EXAMPLES, StringMap, aic, assert_findings, checked, compared, directory, example, is_nightly,
+    items, project, reported, sample, with_file, write_files,
+};
+
+const CLUSTER: &str = r#"use std
+cluster lab { kubernetes = "1.36", dns = 192.168.1.1, pods { cni = calico } }
+host head : control_plane_1u
+host node[2] : server_2u { gpu = l40s, gpus = 2, memory = 512GiB }
+fabric lan : ethernet { attach = all, existing = true }
+network lan { cidr = 192.168.1.0/24 }
+control_plane { hosts = head }
+pool gpus { hosts = node }
+"#;
+const WEB: &str = r#"workload web : service { image = \
+    "example.com/a:1", cpu = 2, memory = 4GiB, gpus = 1 }
+"#;
+const PATCH: &str = "patch change { target = \"Deployment/web\", file = \"own.yaml\" }\n";
+const INCLUDE: &str = "workload own : manifest { file = \"own.yaml\" }\n";
+
+fn design(declarations: &[&str], file: &Value) -> StringMap {
+    with_file(
+        &project(&format!("{CLUSTER}{}", declarations.concat())),
+        "own.yaml",
+        file.to_string(),
+    )
+}
+
+fn patched(pod: Value) -> StringMap {
+    design(&[WEB, PATCH], &json!({ "spec": { "template": { "spec": pod } } }))
+}
+
+/// The errors and warnings of `aic check`.
+fn problems(files: &StringMap, arguments: &[&str]) -> Vec<Value> {
+    let dir = directory(&[]);
+    write_files(dir.path(), files);
+    let (_, out, errors) = aic(dir.path(), &[&["check", "--format", "json"], arguments].concat());
+    let report: Value = serde_json::from_str(&out).expect(&errors);
+    items(&report["diagnostics"])
+        .iter()
+        .filter(|own| own["severity"] != "advice")
+        .cloned()
+        .collect()
+}
+
+/// The pod specifications in the wrong versions of the rules' cases.
+fn faulty_pods() -> Vec<Value> {
+    let mut pods = BTreeMap::new();
+    for text in crate::rules::cases::wrong_manifests() {
+        for document in aic::manifests::yaml::parse(FileId(0), &text).0 {
+            for spec in
+                document.everywhere("spec").into_iter().filter(|spec| spec.has("containers"))
+            {
+                let mut spec = spec.json();
+                spec.as_object_mut().unwrap().remove("restartPolicy");
+                pods.insert(spec.to_string(), spec);
+            }
+        }
+    }
+    pods.into_values().collect()
+}
+
+#[test]
+fn a_pod_gets_the_same_rules_from_every_origin() {
+    let bundle = crate::common::build_bundle(&checked(&design(&[WEB], &Value::Null)));
+    let generated = crate::common::documents(&bundle, "kubernetes/workloads/web/deployment.yaml");
+    let namespace = "workload idle : batch { namespace = \"web\", image = \"a:1\", cpu = 1, \
+        memory = 1GiB, gpus = 1, replicas = 0 }\n";
+
+    let pods = faulty_pods();
+    assert!(pods.len() > 100);
+    let verdicts = parallel::each(&sample(pods, 4), 2, |pod| {
+        let patch = json!([{ "op": "replace", "path": "/spec/template/spec", "value": pod }]);
+        let mut object = generated[0].clone();
+        object["spec"]["template"]["spec"] = pod.clone();
+
+        let found = [
+            problems(&design(&[namespace, WEB, PATCH], &patch), &[]),
+            problems(&design(&[namespace, INCLUDE], &object), &[]),
+            problems(&design(&[namespace], &object), &["own.yaml", "--design", "cluster.aic"]),
+        ];
+        let codes =
+            found.map(|all| BTreeSet::from_iter(all.iter().map(|own| own["code"].to_string())));
+        (codes, pod.clone())
+    });
+
+    let different = verdicts.iter().filter(|([a, b, c], _)| a != b || b != c);
+    let different = Vec::from_iter(different.map(|(codes, pod)| format!("{codes:?}: {pod}")));
+    assert!(different.is_empty(), "of {}:\n{}", verdicts.len(), different.join("\n"));
+    assert!(verdicts.iter().any(|(codes, _)| !codes[0].is_empty()));
+}
+
+#[test]
+fn the_rules_refuse_the_patches_that_an_api_server_refused() {
+    const REFUSALS: [&str; 6] = ["AIC1413", "AIC1602", "AIC1604", "AIC1610", "AIC1618", "AIC1628"];
+    let record: Value = serde_json::from_str(include_str!("../data/patch-verdicts.json")).unwrap();
+    assert_eq!(items(&record["cases"]).len(), 100);
+
+    let wrong = parallel::each(items(&record["cases"]), 2, |case| {
+        let text = record["designs"][case["design"].as_str().unwrap()].as_str().unwrap();
+        let c = checked(&with_file(&project(text), "patch.yaml", case["patch"].to_string()));
+        let refuses = c.diagnostics.iter().any(|own| {
+            own.severity > Severity::Advice && REFUSALS.contains(&own.code)
+                || own.check == Some("priority-without-class")
+        });
+        (case["refused"] != refuses).then(|| format!("{case}: {:?}", reported(&c)))
+    });
+    let wrong = Vec::from_iter(wrong.into_iter().flatten());
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn generated_objects_pass_the_manifest_rules() {
+    let seeds = 0..if is_nightly() { 100 } else { 8 };
+    let mut designs = Vec::from_iter(EXAMPLES.iter().map(|name| (name.to_string(), example(name))));
+    designs.extend(seeds.map(|seed| (format!("seed {seed}"), project(&generator::design(seed)))));
+
+    let faults = parallel::each(&designs, 2, |(name, files)| {
+        let c = checked(files);
+        if c.has_errors() {
+            assert!(name.starts_with("seed"));
+            return Vec::new();
+        }
+
+        let mut files = files.clone();
+        let bundle = aic::bundle::texts(aic::bundle::render(aic::lower::lower(&c), &c), &c);
+        files.extend(bundle.into_iter().map(|(path, text)| (format!("build/{path}"), text)));
+        let found = problems(&files, &["build/kubernetes"]);
+
+        let is_new = |found: &&Value| c.diagnostics.iter().all(|own| found["code"] != own.code);
+        Vec::from_iter(
+            found
+                .iter()
+                .filter(is_new)
+                .map(|own| format!("{name}: {} {}", own["code"], own["message"])),
+        )
+    });
+    assert!(faults.concat().is_empty(), "{}", faults.concat().join("\n"));
+}
+
+#[test]
+fn a_finding_is_a_warning_at_the_patch_that_caused_it() {
+    let harmless =
+        "patch label { target = \"Deployment/web\", merge { spec { minReadySeconds = 5 } } }\n";
+    let patch = json!({ "spec": { "template": { "spec": { "hostIPC": true } } } });
+
+    let c = checked(&design(&[WEB, PATCH, harmless], &patch));
+    assert_findings(&reported(&c), &["AIC1628 cluster.aic:10"]);
+    assert!(!c.has_errors());
+
+    let allowed = checked(&design(&[WEB, "@allow(AIC1628, \"exempt\")\n", PATCH], &patch));
+    assert_findings(&reported(&allowed), &[]);
+}
+
+#[test]
+fn the_users_objects_meet_the_generated_ones() {
+    for (kind, name, spec, expected) in [
+        ("ResourceQuota", "cpus", json!({ "hard": { "limits.cpu": "8" } }), &["AIC1622"][..]),
+        ("ResourceQuota", "cpus", json!({ "hard": { "requests.cpu": "8" } }), &[]),
+        ("ServiceAccount", "web", Value::Null, &["defined twice"]),
+    ] {
+        let mut object = json!({ "apiVersion": "v1", "kind": kind });
+        object["metadata"] = json!({ "name": name, "namespace": "web" });
+        if !spec.is_null() {
+            object["spec"] = spec;
+        }
+        assert_findings(&reported(&checked(&design(&[WEB, INCLUDE], &object))), expected);
+    }
+}
+
+#[test]
+fn patched_pods_are_placed() {
+    for (replicas, status) in [(4, 0), (5, 1)] {
+        let files = design(&[WEB, PATCH], &json!({ "spec": { "replicas": replicas } }));
+        assert_eq!(reported(&checked(&files)).len(), status);
+
+        let dir = directory(&[]);
+        write_files(dir.path(), &files);
+        assert_eq!(aic(dir.path(), &["capacity"]).0, status as i32);
+    }
+}
+
+#[test]
+fn the_review_counts_sidecars_and_knows_api_groups() {
+    let old = design(&[WEB], &Value::Null);
+    let bundles = |new: &StringMap| {
+        let allow = new["cluster.aic"].replace("patch ", "@allow(AIC1603, \"test\")\npatch ");
+        compared(&old, &with_file(new, "cluster.aic", allow))
+    };
+
+    let sidecar = json!({
+        "name": "side", "image": "a:1", "restartPolicy": "Always",
+        "resources": { "limits": { "nvidia.com/gpu": "2" } }
+    });
+    let losses = bundles(&patched(json!({ "initContainers": [sidecar] }))).losses;
+    assert_eq!(losses[0].subject, "the placement of Deployment web/web");
+
+    let policy = json!({
+        "apiVersion": "projectcalico.org/v3", "kind": "NetworkPolicy",
+        "metadata": { "name": "deny", "namespace": "web" },
+        "spec": { "selector": "all()", "ingress": [{ "action": "Deny" }] }
+    });
+    assert!(bundles(&design(&[WEB, INCLUDE], &policy)).not_checked().concat().contains("deny"));
+}
