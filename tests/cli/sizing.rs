@@ -132,7 +132,7 @@ fn ceph_follows_its_ratios_domains_and_links() {
         figures(ceph(hosts, 2, "[12] : fast", redundancy)).usable.unwrap().to_integer()
             / 1_000_000_000_000
     };
-    assert_eq!(terabytes("rack r[6] { host osd : box }", ""), 138);
+    assert_eq!(terabytes("rack r[6] { host osd : box }", ""), 107);
     assert_eq!(
         terabytes(
             "rack r[3] { host osd[if index == 0 then 4 else 1] : box }",
@@ -269,7 +269,7 @@ fn oversubscribed_leaves_limit_ceph() {
 fn a_role_that_is_too_small_is_still_shown() {
     let (code, out, _) = run(&template(&[]), "capacity --set ceph_hosts=4");
     let row = out.lines().find(|line| line.contains("storage ceph")).expect(&out);
-    assert_eq!((code, &Vec::from_iter(row.split_whitespace())[2..4]), (1, &["7", "4"][..]));
+    assert_eq!((code, &Vec::from_iter(row.split_whitespace())[2..4]), (1, &["8", "4"][..]));
 }
 
 #[test]

@@ -437,6 +437,9 @@ fn lists_are_merged_by_the_keys_of_the_api() {
             }
         });
     }
+    // Rook's list of disks has no keys in its CRD, and only shares its name with DRA's list.
+    keys.remove("devices");
+
     let mut seen = 0;
     for (name, object) in EXAMPLES.iter().flat_map(|name| objects_of(name)) {
         walk_lists(object, "", &mut |field, list| {

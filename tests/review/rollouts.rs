@@ -529,7 +529,11 @@ fn new_code_in_a_pools_script_has_no_impact_but_new_settings_do() {
     let new = bundle_of("atlas");
     let impact = |path: &str, text: &str| {
         assert_ne!(new[path], text);
-        diff(&with_file(new, path, text), new).worst()
+
+        // The plan of such a bundle has no disks.
+        let old =
+            with_file(new, "plan.json", new["plan.json"].replace("\"disks\":", "\"unread\":"));
+        diff(&with_file(&old, path, text), new).worst()
     };
 
     let lvm = include_str!("../data/scripts-0.4.0/lvm.txt");

@@ -137,6 +137,7 @@ const BY_HAND: &[(&str, &[(&str, &str)])] = &[
         ],
     ),
     ("`.storage[1]`", &[("gpu.node.storage[0]", "gpu.node.storage[1]")]),
+    ("reduce the volume sizes", &[("size = 100TB", "size = 80TB")]),
     ("such as `switch_10g`", &[("switch_100g", "switch_10g")]),
 ];
 

@@ -248,8 +248,10 @@ memory = 64GiB, command = [\"torchrun\", \"--nnodes={}\"] }}\n",
     ("AIC1220", |w, p, excess| {
         let second = format!("node[{}..{}]", 2 - excess.min(2), w.hosts);
         for (name, hosts) in [("a", "node[0..2]"), ("b", &second)] {
-            p.design +=
-                &format!("storage {name} : local_nvme {{ hosts = {hosts}, disks = data }}\n");
+            p.design += &format!(
+                "storage {name} : local_nvme {{ hosts = {hosts}, disks = data, provisioner \
+                = static }}\n"
+            );
         }
         p.edit("= talos", "= k3s");
     }),
