@@ -48,6 +48,7 @@ impl Builder<'_, '_> {
             r.mark_unsound();
         }
         let mut control_plane = ControlPlane::read(r);
+        control_plane.drop_default_port();
         if control_plane.etcd_hosts.is_empty() {
             control_plane.etcd_hosts.clone_from(&control_plane.hosts);
         }

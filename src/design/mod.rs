@@ -6,6 +6,7 @@
 //! product data, `None` means that the data sheet does not give the value.
 
 mod addon;
+pub(crate) mod api_endpoint;
 pub(crate) mod ceph_daemons;
 mod cluster;
 mod controllers;

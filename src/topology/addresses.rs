@@ -311,7 +311,7 @@ fn candidates(design: &Design, network: &Network) -> impl Iterator<Item = IpAddr
 
 /// Returns the API server's virtual IP, which must not be assigned to a device.
 pub(super) fn endpoint(design: &Design) -> Option<IpAddr> {
-    design.control_plane.as_ref()?.endpoint.as_ref()?.parse().ok()
+    design.control_plane.as_ref()?.api_address()
 }
 
 /// Returns the allocatable addresses in order. Excludes the network, broadcast, gateway and

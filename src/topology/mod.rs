@@ -296,7 +296,7 @@ impl Topology {
     /// The API endpoint, if it is an address that no host has and that the bundle must provide.
     pub(crate) fn virtual_api_address(&self, design: &Design) -> Option<IpAddr> {
         let plane = design.control_plane.as_ref()?;
-        let address: IpAddr = plane.endpoint.as_ref()?.parse().ok()?;
+        let address = plane.api_address()?;
         // If the design has no address for the host, the endpoint can be the host's own.
         self.node_address(design, *plane.hosts.first()?)?;
         let is_virtual = plane.vip != crate::design::Vip::External;

@@ -76,6 +76,12 @@ impl<'a> Files<'a> {
 
     /// Whether several hosts share the endpoint, or the endpoint is an address that no host has.
     pub fn has_virtual_ip(&self) -> bool {
+        if self.control_plane.api_name().is_some()
+            && !self.control_plane.resolves_vip(&self.c.design)
+        {
+            return false;
+        }
+
         self.control_plane.hosts.len() > 1
             || self.c.topology.virtual_api_address(&self.c.design).is_some()
     }

@@ -175,7 +175,7 @@ fn addresses(control_plane: &ControlPlane) -> Option<Value> {
 
 /// The API VIP and the ingress VIP, which is the next address.
 fn virtual_ips(control_plane: &ControlPlane) -> Option<[IpAddr; 2]> {
-    let api: IpAddr = control_plane.endpoint.as_ref()?.parse().ok()?;
+    let api = control_plane.api_address()?;
     (control_plane.hosts.len() > 1).then_some([api, next_ip(api)?])
 }
 

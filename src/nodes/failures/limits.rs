@@ -129,8 +129,7 @@ impl Dependencies<'_> {
             return Some("the control plane");
         };
 
-        let is_name =
-            plane.endpoint.as_ref().is_some_and(|text| text.parse::<std::net::IpAddr>().is_err());
+        let is_name = plane.api_name().is_some();
         let is_external =
             plane.vip == Vip::External || is_name || design.cluster.has(Existing::Kubernetes);
         (plane.hosts.len() > 1 && self.endpoint.is_none() && is_external)

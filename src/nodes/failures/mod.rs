@@ -75,12 +75,13 @@ impl<'a> Dependencies<'a> {
 }
 
 fn endpoint_host(design: &Design, topology: &Topology) -> Option<HostId> {
-    let endpoint = design.control_plane.as_ref()?.endpoint.as_ref()?;
-    match endpoint.parse() {
-        Ok(address) => topology.host_with(design, address),
-        Err(_) => design.hosts.position(|host| {
-            let short = endpoint.split('.').next().unwrap_or_default();
-            short.eq_ignore_ascii_case(&host.name) || host.dns_name.as_ref() == Some(endpoint)
+    let endpoint = design.control_plane.as_ref()?.api_endpoint()?;
+    match endpoint.address() {
+        Some(address) => topology.host_with(design, address),
+        None => design.hosts.position(|host| {
+            let short = endpoint.host.split('.').next().unwrap_or_default();
+            short.eq_ignore_ascii_case(&host.name)
+                || host.dns_name.as_deref() == Some(endpoint.host)
         }),
     }
 }

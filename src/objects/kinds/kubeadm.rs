@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::Taint;
 use super::{StringMap, configurations, parts};
 
 /// The port of the API server.
-pub const API_PORT: u16 = 6443;
+pub const API_PORT: u16 = crate::design::api_endpoint::API_PORT;
 
 /// The containerd socket.
 pub const CRI_SOCKET: &str = "unix:///run/containerd/containerd.sock";

@@ -2,7 +2,6 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 
-use super::endpoint_of;
 use crate::base::endpoint::Endpoint;
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{Cluster, Network, Storage};
@@ -75,7 +74,7 @@ fn endpoint(cx: &Context) -> Option<Machine> {
     let control_plane = cx.design.control_plane.as_ref()?;
     let name = "the API endpoint";
     let machine =
-        Machine::new(name, endpoint_of(control_plane)?, control_plane.at.field("endpoint"));
+        Machine::new(name, control_plane.api_address()?, control_plane.at.field("endpoint"));
     Some(Machine { is_virtual: true, ..machine })
 }
 
@@ -178,7 +177,7 @@ impl Machine {
 
 fn leased_endpoint(cx: &Context) -> Option<Diagnostic> {
     let control_plane = cx.self_managed_control_plane()?;
-    let ip: std::net::IpAddr = control_plane.endpoint.as_ref()?.parse().ok()?;
+    let ip = control_plane.api_address()?;
     let (_, network) = cx
         .networks()
         .find(|(_, network)| network.leases.iter().any(|(a, b)| (*a..=*b).contains(&ip)))?;

@@ -1,6 +1,5 @@
 use std::net::IpAddr;
 
-use super::endpoint_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{ControlPlane, Network, Vip};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
@@ -69,7 +68,7 @@ fn node_network<'a>(cx: &Context<'a>) -> Option<&'a Network> {
 fn virtual_address(cx: &Context, control_plane: &ControlPlane) -> Option<IpAddr> {
     let is_virtual =
         control_plane.hosts.len() > 1 || cx.topology.virtual_api_address(cx.design).is_some();
-    endpoint_of(control_plane).filter(|_| is_virtual && control_plane.vip == Vip::KubeVip)
+    control_plane.api_address().filter(|_| is_virtual && control_plane.vip == Vip::KubeVip)
 }
 
 fn endpoint_outside(control_plane: &ControlPlane, network: &Network, ip: IpAddr) -> Diagnostic {

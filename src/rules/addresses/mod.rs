@@ -20,10 +20,8 @@ pub(super) mod unreachable_node;
 
 pub(super) use routed_network::{routed_help, spans_leaves};
 
-use std::net::IpAddr;
-
 use super::Rule;
-use crate::design::{Cluster, Cni, ControlPlane, Pods};
+use crate::design::{Cluster, Cni, Pods};
 
 /// The rules in this group, sorted by code.
 pub static RULES: &[&Rule] = &[
@@ -45,11 +43,6 @@ pub static RULES: &[&Rule] = &[
     &missing_dns::RULE,
     &unreachable_node::RULE,
 ];
-
-/// The API endpoint, if it is an IP address and not a DNS name.
-fn endpoint_of(control_plane: &ControlPlane) -> Option<IpAddr> {
-    control_plane.endpoint.as_ref()?.parse().ok()
-}
 
 /// The pod network, if the CNI allocates a CIDR block to each node.
 fn pods_with_node_cidrs(cluster: &Cluster) -> Option<&Pods> {

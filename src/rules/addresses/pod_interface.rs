@@ -75,8 +75,7 @@ fn cases(cx: &Context, workload: &Workload, pool: &Pool, interface: &Interface) 
 
 fn is_taken(cx: &Context, Interface { network, address }: &Interface) -> bool {
     let network = &cx.design.networks[*network];
-    let endpoint =
-        cx.design.control_plane.as_ref().and_then(|plane| plane.endpoint.as_ref()?.parse().ok());
+    let endpoint = cx.design.control_plane.as_ref().and_then(|plane| plane.api_address());
     // `kept` includes this interface's address, so one match is expected.
     network.kept.iter().chain(&network.leases).filter(|(a, b)| (a..=b).contains(&address)).count()
         > 1

@@ -58,7 +58,7 @@ fn find_named_host<'a>(cx: &Context<'a>, hosts: &[HostId], text: &str) -> Option
 
 /// Checks DNS names only. AIC0610 reports an endpoint that is a host's IP address.
 fn check_endpoint(cx: &Context, plane: &ControlPlane) -> Option<Diagnostic> {
-    let text = plane.endpoint.as_deref().filter(|text| text.parse::<IpAddr>().is_err())?;
+    let text = plane.api_name()?;
     let host = find_named_host(cx, &plane.hosts, text)?;
     let network = cx
         .design

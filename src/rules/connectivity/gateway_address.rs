@@ -112,7 +112,7 @@ fn cluster_ranges(cx: &Context) -> impl Iterator<Item = UsedRange> {
         .flat_map(|proxy| proxy.ips())
         .map(|ip| ((ip, ip), "the proxy".into(), cluster.at.field("proxy")));
     ranges.chain(proxy).chain(cx.design.control_plane.iter().filter_map(|plane| {
-        let ip = plane.endpoint.as_ref()?.parse().ok()?;
+        let ip = plane.api_address()?;
         Some(((ip, ip), "the API servers".into(), plane.at.field("endpoint")))
     }))
 }

@@ -11,6 +11,7 @@ pub(super) mod services_on_gpus;
 pub(super) mod shared_control_plane;
 pub(super) mod shared_failure_domain;
 pub(super) mod untainted_gpus;
+pub(super) mod unusable_api_endpoint;
 
 use super::Rule;
 
@@ -27,4 +28,5 @@ pub static RULES: &[&Rule] = &[
     &untainted_gpus::RULE,
     &shared_failure_domain::RULE,
     &maintenance_outage::RULE,
+    &unusable_api_endpoint::RULE,
 ];

@@ -67,11 +67,7 @@ fn ambiguous_network(cx: &Context, cluster: &Cluster) -> Diagnostic {
     // A network that reaches fewer hosts would leave nodes without an address.
     let most = candidates.iter().map(|network| hosts_of(&fabric(network).attach)).max();
     candidates.retain(|network| Some(hosts_of(&fabric(network).attach)) == most);
-    let endpoint = cx
-        .design
-        .control_plane
-        .as_ref()
-        .and_then(|plane| plane.endpoint.as_ref()?.parse::<std::net::IpAddr>().ok());
+    let endpoint = cx.design.control_plane.as_ref().and_then(|plane| plane.api_address());
     if let Some(network) =
         candidates.iter().find(|network| endpoint.is_some_and(|ip| network.cidr.contains(&ip)))
     {

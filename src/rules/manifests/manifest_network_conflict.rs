@@ -158,7 +158,7 @@ impl ClaimedRange<'_> {
     }
 
     fn endpoint_conflict(&self, design: &Design) -> Option<String> {
-        let ip: IpAddr = design.control_plane.as_ref()?.endpoint.as_ref()?.parse().ok()?;
+        let ip = design.control_plane.as_ref()?.api_address()?;
         self.contains(&ip).then(|| format!("{ip}, which is the API server endpoint"))
     }
 
