@@ -53,7 +53,9 @@ impl Accepted {
             }
 
             // The line for a namespace also accepts the removal of its objects.
-            namespaces.extend(loss.subject.strip_prefix("namespace "));
+            if let crate::compare::Topic::Namespace(name) = &loss.topic {
+                namespaces.insert(name.as_str());
+            }
             missing.push(loss.subject.clone());
         }
 

@@ -33,6 +33,7 @@ mod verdict;
 
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use provides::ADDRESSES;
+pub(crate) use provides::Topic;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -77,9 +77,7 @@ pub(super) fn blocks(change: &Change, loss: &Lost) -> bool {
             let mut limits = spec["hard"].as_object().into_iter().flatten();
             limits.any(|(_, limit)| impact::amount(limit) == Some(0))
                 && namespace.is_none_or(|name| name == loss.old.namespace)
-                && ["the placement of", "the quota of"]
-                    .iter()
-                    .any(|start| loss.subject.starts_with(start))
+                && loss.topic == super::Topic::Capacity
         }
         _ => false,
     }

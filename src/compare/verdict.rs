@@ -20,6 +20,8 @@ pub struct Loss {
     /// The index of the change that fails for the same reason. `--allow` accepts both together.
     #[serde(skip)]
     pub(crate) change: Option<usize>,
+    #[serde(skip)]
+    pub(crate) topic: super::Topic,
 }
 
 impl Source {
@@ -66,6 +68,7 @@ impl Loss {
         Self {
             subject: lost.subject.replace(char::is_control, " "),
             message,
+            topic: lost.topic,
             line: change.and_then(|index| changes[index].line.clone()).or(Some(declared)),
             change: cause.filter(|index| changes[*index].fails()),
         }

@@ -108,7 +108,7 @@ impl<'a> Report<'a> {
         for (storage, hosts) in design.storages.iter().zip(&self.outage.without_storage) {
             row(&format!("without {}", storage.name), self.names(hosts));
         }
-        for effect in self.effects.iter().filter(|effect| !effect.event.contains("running host")) {
+        for effect in self.effects.iter().filter(|effect| !effect.is_lost_path) {
             row(if effect.is_outage { "outage" } else { "effect" }, vec![effect.to_string()]);
         }
         row("unaffected", self.unaffected());
@@ -130,8 +130,7 @@ impl<'a> Report<'a> {
     }
 
     fn unaffected(&self) -> Vec<String> {
-        let is_whole = |quorum: &_| !self.effects.iter().any(|e| e.subject == "etcd") && *quorum;
-        let etcd = self.outage.quorum.map(|quorum| quorum.has_quorum).filter(is_whole);
+        let etcd = self.outage.quorum.filter(|own| own.has_quorum && own.connected == own.members);
         let claims = self.model.claims.all.iter().zip(&self.outage.claims);
         let claims = claims.filter(|(_, state)| state.durability != Durability::NotChecked);
         let claims = claims.map(|(claim, _)| claim.subject.clone());

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::eligibility::Needs;
-use super::facts::{Facts, Guarantee};
+use super::facts::{Facts, Guarantee, Topic};
 use super::world::{Object, Pods, World, entries, items, selects, text};
 use crate::compare::impact::amount;
 use crate::nodes::filter::NodeFilter;
@@ -31,11 +31,13 @@ pub fn add(world: &World, facts: &mut Facts) {
         );
         let forbidden = forbidden_in(world, queue.namespace());
         usable.retain(|name| !forbidden.contains(name) && !forbidden.contains("pods"));
-        facts.add(
-            format!("the quota of queue {}/{}", queue.namespace(), queue.name()),
-            Guarantee::names(usable),
-            queue,
-        );
+        facts
+            .add(
+                format!("the quota of queue {}/{}", queue.namespace(), queue.name()),
+                Guarantee::names(usable),
+                queue,
+            )
+            .about(Topic::Capacity);
     }
     add_other_queues(world, facts);
 
@@ -55,6 +57,7 @@ pub fn add(world: &World, facts: &mut Facts) {
                 Guarantee::Has("its last eligible node", has_node(world, pods)),
                 pods.owner,
             )
+            .about(Topic::Capacity)
             .below(&running);
     }
 }
@@ -193,11 +196,13 @@ fn add_other_queues(world: &World, facts: &mut Facts) {
         let usable = ["all CPUs", "all memory", "all GPUs"]
             .into_iter()
             .filter(|name| !forbidden.contains(*name) && !forbidden.contains("pods"));
-        facts.add(
-            format!("the quota of queue {namespace}/{}", planned.name),
-            Guarantee::names(usable.map(str::to_owned)),
-            source,
-        );
+        facts
+            .add(
+                format!("the quota of queue {namespace}/{}", planned.name),
+                Guarantee::names(usable.map(str::to_owned)),
+                source,
+            )
+            .about(Topic::Capacity);
     }
 }
 

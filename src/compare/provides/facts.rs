@@ -169,7 +169,21 @@ impl From<&str> for Source {
     }
 }
 
+/// What a fact is about, for the code that treats some losses differently.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Topic {
+    /// A quota, or a node for a pod.
+    Capacity,
+    /// The host that has the data of a volume.
+    LocalData,
+    /// A namespace with all of its objects.
+    Namespace(String),
+    #[default]
+    Other,
+}
+
 pub struct Fact {
+    topic: Topic,
     pub guarantee: Guarantee,
     source: Source,
     /// The fact is compared only while these subjects hold, so that one loss is reported once.
@@ -183,6 +197,11 @@ pub struct Fact {
 }
 
 impl Fact {
+    pub fn about(&mut self, topic: Topic) -> &mut Self {
+        self.topic = topic;
+        self
+    }
+
     pub fn below(&mut self, parent: &str) -> &mut Self {
         self.parents.push(parent.into());
         self
@@ -191,6 +210,7 @@ impl Fact {
 
 /// Something that the new revision no longer provides.
 pub struct Lost {
+    pub topic: Topic,
     pub subject: String,
     /// The rest of the sentence.
     pub event: String,
@@ -219,6 +239,7 @@ impl Facts {
             _ => {}
         }
         self.0.entry(subject).or_insert(Fact {
+            topic: Topic::Other,
             guarantee,
             source: source.into(),
             parents: Vec::new(),
@@ -263,6 +284,7 @@ impl Facts {
             }
             let source = new.0.get(subject).map(|fact| fact.source.clone());
             losses.push(Lost {
+                topic: fact.topic.clone(),
                 subject: subject.clone(),
                 event,
                 old: fact.source.clone(),
@@ -277,7 +299,13 @@ impl Facts {
                 format!("is removed, with {}", some_of(&contents)),
                 self.0[&subject].source.clone(),
             );
-            losses.push(Lost { subject, event, old, new: None });
+            losses.push(Lost {
+                topic: Topic::Namespace(old.name.clone()),
+                subject,
+                event,
+                old,
+                new: None,
+            });
         }
         losses
     }

@@ -10,7 +10,7 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use serde_json::{Value, json};
 
-use super::facts::{Lost, Source};
+use super::facts::{Lost, Source, Topic};
 use super::grants::{API_SERVER, Direction, Grant, Grants, Peer, api_servers};
 use super::world::{NAMESPACE_NAME, Pods, World, entries, items, keys_of, selects, text};
 use crate::base::names::{count_of, matches};
@@ -97,7 +97,13 @@ pub fn losses<'a>(old: &'a World<'a>, new: &'a World<'a>) -> Vec<Lost> {
                 "the traffic {} namespace {namespace}",
                 if direction == Direction::Ingress { "into" } else { "out of" }
             );
-            losses.push(Lost { subject, event: format!("loses {}{more}", flows[0]), old, new });
+            losses.push(Lost {
+                topic: Topic::Other,
+                subject,
+                event: format!("loses {}{more}", flows[0]),
+                old,
+                new,
+            });
         }
     }
     losses

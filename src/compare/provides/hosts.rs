@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::facts::{Facts, Guarantee, Lost, Source};
+use super::facts::{Facts, Guarantee, Lost, Source, Topic};
 use super::world::World;
 use crate::base::names::some_of;
 use crate::design::HostRole;
@@ -90,6 +90,7 @@ pub fn renumbered(old: &World, new: &World) -> Option<Lost> {
         some_of(&moves)
     );
     Some(Lost {
+        topic: Topic::Other,
         subject: "the addresses of running nodes".into(),
         event,
         old: source.clone(),

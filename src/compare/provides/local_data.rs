@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::eligibility::Needs;
-use super::facts::Lost;
+use super::facts::{Lost, Topic};
 use super::volumes::{self, Declared};
 use super::world::{Pods, World, items, text};
 use crate::base::names::some_of;
@@ -15,7 +15,7 @@ use crate::design::drivers::{DRIVERS, Transport};
 use crate::schema::enums::Word;
 
 /// The start of the subject of these losses.
-pub const HOST_OF: &str = "the host of ";
+const HOST_OF: &str = "the host of ";
 
 /// The hosts that are Kubernetes nodes, by name.
 type Nodes<'a> = BTreeMap<&'a str, &'a Host>;
@@ -46,6 +46,7 @@ pub fn losses<'a>(old: &'a World<'a>, new: &'a World<'a>) -> Vec<Lost> {
         let event = leaving_holder(&before, &after, claim)
             .or_else(|| stranded_pods(&before, &after, claim));
         losses.extend(event.map(|event| Lost {
+            topic: Topic::LocalData,
             subject: format!("{HOST_OF}{}", claim.title()),
             event,
             old: claim.owner.into(),

@@ -20,10 +20,10 @@ mod world;
 
 use super::{Plan, Side};
 use facts::Facts;
+pub(crate) use facts::Topic;
 pub(super) use facts::{Lost, Source};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use hosts::ADDRESSES;
-pub(super) use local_data::HOST_OF;
 use world::World;
 pub(super) use world::{parse, set_namespace};
 

@@ -157,8 +157,7 @@ impl Rollout<'_> {
 
     fn stranded_data(&self) -> Vec<String> {
         let losses = self.comparison.losses.iter();
-        let local =
-            losses.filter(|loss| loss.subject.starts_with(crate::compare::provides::HOST_OF));
+        let local = losses.filter(|loss| loss.topic == crate::compare::Topic::LocalData);
         local.map(|loss| loss.message.clone()).collect()
     }
 

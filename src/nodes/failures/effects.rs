@@ -22,6 +22,9 @@ pub(crate) struct Effect {
     /// Whether a workload only moves to other hosts.
     #[serde(skip)]
     pub is_restart: bool,
+    /// Whether running hosts lose their path to the subject.
+    #[serde(skip)]
+    pub is_lost_path: bool,
 }
 
 impl std::fmt::Display for Effect {
@@ -32,7 +35,13 @@ impl std::fmt::Display for Effect {
 
 impl Effect {
     fn new(is_outage: bool, subject: impl Into<String>, event: impl Into<String>) -> Self {
-        Self { is_outage, subject: subject.into(), event: event.into(), is_restart: false }
+        Self {
+            is_outage,
+            subject: subject.into(),
+            event: event.into(),
+            is_restart: false,
+            is_lost_path: false,
+        }
     }
 
     fn outage(subject: impl Into<String>, event: impl Into<String>) -> Self {
@@ -157,10 +166,8 @@ impl Dependencies<'_> {
         let mut out = Vec::new();
         let mut add = |subject: &str, hosts: usize| {
             if hosts > 0 {
-                out.push(Effect::harmless(
-                    subject,
-                    format!("loses {}", count_of(hosts, "running host")),
-                ));
+                let event = format!("loses {}", count_of(hosts, "running host"));
+                out.push(Effect { is_lost_path: true, ..Effect::harmless(subject, event) });
             }
         };
 

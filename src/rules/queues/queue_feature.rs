@@ -195,11 +195,9 @@ impl<T> Unsupported<T> {
     fn diagnostic(&self, cluster: &Cluster, subject: &str, at: &Origin) -> Diagnostic {
         let (field, scheduler) = (self.field, cluster.scheduler);
         let help = match scheduler {
-            Kueue if self.effect.contains("1.36") => {
-                "use Kubernetes 1.36, or tell users to set the label \
+            Kueue if field == "priority" => "use Kubernetes 1.36, or tell users to set the label \
                 kueue.x-k8s.io/priority-class"
-                    .to_owned()
-            }
+                .to_owned(),
             Kueue => format!("set `queue`, or remove `{field}`"),
             _ => {
                 format!("give the cluster `scheduler = kueue` and use a queue, or change `{field}`")
