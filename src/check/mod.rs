@@ -12,7 +12,7 @@ pub(crate) mod suggestions;
 pub use crds::against_crds;
 
 use crate::Compilation;
-use crate::base::{Severity, Sources};
+use crate::base::{Diagnostic, Severity, Sources};
 use crate::compile::{self, Request};
 use crate::lang::Options;
 use crate::lower::patches::Applied;
@@ -54,7 +54,8 @@ pub(crate) fn check_for(
 }
 
 impl Compilation {
-    /// Reports invalid patches, for commands that skip the other checks of the bundle.
+    /// Reports invalid and unchecked patches, for commands that skip the other checks of the
+    /// bundle.
     #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI uses it"))]
     pub(crate) fn check_patches(&mut self, levels: &Levels) {
         if !self.design.patches.is_empty() && !self.has_errors() {
@@ -64,7 +65,8 @@ impl Compilation {
             let known = self.diagnostics.len();
             self.report(Stage::Command, found, levels);
             let added = self.diagnostics.split_off(known);
-            self.diagnostics.extend(added.into_iter().filter(|d| d.severity == Severity::Error));
+            let is_needed = |d: &Diagnostic| d.severity == Severity::Error || d.code == "AIC1414";
+            self.diagnostics.extend(added.into_iter().filter(is_needed));
         }
     }
 

@@ -125,8 +125,10 @@ fn print_placement(c: &Compilation, arguments: &Arguments) -> Result<bool, Strin
             waiting if `{first}` starts first"
         );
     }
+    verdict += &super::skipped::summary(c);
     if is_json {
         let mut value = report(c, nodes);
+        value["not_checked"] = json!(super::skipped::all(c));
         value["fits"] = (value["fits"] == true && problem.is_none()).into();
         (value["verdict"], value["missing_paths"]) = (verdict.into(), broken.into());
         (value["roles"], value["training"]) = (roles::json(c), roles::training_json(c));

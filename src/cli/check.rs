@@ -11,6 +11,7 @@ use clap::Args;
 
 use super::fix::{self, Fixes};
 use super::options::{check, compile};
+use super::skipped;
 use super::{CompileArgs, Format, annotations, print_json, print_line, render};
 use crate::Compilation;
 use crate::base::compact::Order as _;
@@ -37,8 +38,8 @@ pub struct Arguments {
     /// Check the output of each kustomization and local Helm chart. Downloads nothing.
     #[arg(long, requires = "paths")]
     render: bool,
-    /// List the files, documents and objects that were not checked, with the reasons.
-    #[arg(long, requires = "paths")]
+    /// List the rules, files and objects that were not checked, with the reasons.
+    #[arg(long)]
     list_skipped: bool,
     /// Apply suggested fixes that preserve meaning, or all suggested fixes with `--fix=all`.
     #[arg(
@@ -94,7 +95,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     }
     match &arguments.why {
         Some(code) => explain_rule(code, &targets, &arguments.common),
-        None => check_targets(targets, &arguments.common),
+        None => check_targets(targets, arguments),
     }
 }
 
@@ -110,12 +111,13 @@ fn apply_fixes(fixes: Fixes, targets: &[Target], arguments: &Arguments) -> Resul
     Ok(())
 }
 
-fn check_targets(targets: Vec<Target>, common: &CompileArgs) -> Result<i32, String> {
+fn check_targets(targets: Vec<Target>, arguments: &Arguments) -> Result<i32, String> {
+    let common = &arguments.common;
     let checked = targets.into_iter().map(|target| check_target(target, common));
     let compilations = checked.collect::<Result<Vec<_>, _>>()?;
     report(&compilations, common)?;
-    if common.shows_status() {
-        print_verdicts(&compilations)?;
+    for (target, compilation) in &compilations {
+        print_verdict(target, compilation, arguments)?;
     }
     // The process ends here, and freeing a lock file takes as long as a tenth of the check.
     let code = exit_code(&compilations, common);
@@ -128,10 +130,15 @@ fn check_target(target: Target, common: &CompileArgs) -> Result<(Target, Compila
     Ok((target, compilation))
 }
 
-fn print_verdicts(compilations: &[(Target, Compilation)]) -> Result<(), String> {
-    compilations.iter().try_for_each(|(target, compilation)| {
-        print_line(&format!("{}: {}", target.entry, verdict(compilation))).map(drop)
-    })
+fn print_verdict(target: &Target, c: &Compilation, arguments: &Arguments) -> Result<(), String> {
+    let mut lines = if arguments.list_skipped { skipped::lines(c) } else { Vec::new() };
+    if !arguments.common.shows_status() {
+        lines.iter().for_each(|line| eprintln!("{line}"));
+        return Ok(());
+    }
+
+    lines.push(format!("{}: {}{}", target.entry, verdict(c), skipped::summary(c)));
+    print_line(&lines.join("\n")).map(drop)
 }
 
 /// Prints a rule's calculations, whether or not the rule reports a problem.

@@ -31,6 +31,7 @@ mod replan;
 mod review;
 mod rollout;
 mod sides;
+mod skipped;
 mod test;
 mod topo;
 mod verify;

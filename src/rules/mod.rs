@@ -36,6 +36,8 @@ mod racks;
 mod rdma;
 mod scope;
 pub mod search;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) mod skipped;
 mod storage;
 mod wording;
 mod workloads;

@@ -5,4 +5,5 @@ mod fixes;
 pub mod new_user;
 mod projects;
 mod sizing;
+mod skipped;
 mod users;

@@ -21,7 +21,7 @@ pub fn summary(c: &Compilation, dir: &Path, written: Written, files: usize) -> S
     let queues = d.queues.iter().filter(|queue| queue.gpus.is_some());
     lines.extend(queues.map(|queue| queue_line(queue, c)));
     lines.extend(ports_line(d, dir));
-    lines.push(format!("  {}", counts(c)));
+    lines.push(format!("  {}{}", counts(c), crate::cli::skipped::summary(c)));
     lines.push(
         files_line(dir, written, files) + &crate::rules::levels::downgraded_summary(&c.diagnostics),
     );

@@ -44,6 +44,16 @@ fn image_cuda(image: &str) -> Option<(u32, u32)> {
     version.filter(|(major, _)| (8..20).contains(major))
 }
 
+/// Whether the tag of an image has a CUDA or ROCm version.
+#[cfg(not(target_arch = "wasm32"))]
+pub(in crate::rules) fn names_toolkit(image: &str) -> bool {
+    image_cuda(image).or_else(|| image_rocm(image)).is_some()
+}
+
+fn image_rocm(image: &str) -> Option<(u32, u32)> {
+    dotted(ImageRef::split(image).tag?.split_once("rocm")?.1)
+}
+
 fn dotted(text: &str) -> Option<(u32, u32)> {
     let mut parts = text.split(|c: char| !c.is_ascii_digit()).filter(|part| !part.is_empty());
     Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
@@ -105,7 +115,7 @@ fn check_vendor(cx: &Context, program: &Program) -> Option<Diagnostic> {
 }
 
 fn old_rocm(cx: &Context, program: &Program) -> Option<Diagnostic> {
-    let (major, minor) = dotted(ImageRef::split(program.image.0).tag?.split_once("rocm")?.1)?;
+    let (major, minor) = image_rocm(program.image.0)?;
     let model = cx.first_host(program.pool)?.system.gpu_model()?;
     let first = super::first_rocm(model, &format!("{major}.{minor}"))?;
     Some(

@@ -38,9 +38,10 @@ fn calculate(cx: &Context) -> Vec<Calculation> {
                 calculation.step(format!("not checked: {reason}"));
                 // A model that the user has declared must not seem to have passed.
                 let model = server_options::model(cx.design, &program, &words).ok();
-                if model.is_some_and(|model| model.doubt().is_some())
-                    || reason.ends_with("is assumed")
-                {
+                let is_assumed = model.is_some()
+                    && largest_gpu(cx, &program)
+                        .is_some_and(|device| device.gpu.product.is_assumed());
+                if model.is_some_and(|model| model.doubt().is_some()) || is_assumed {
                     let message =
                         format!("the memory use of {} was not checked: {reason}", program.name);
                     let advice = RULE.diagnostic(message).with_severity(Severity::Advice);
@@ -53,6 +54,38 @@ fn calculate(cx: &Context) -> Vec<Calculation> {
         .collect()
 }
 
+/// Why the memory of a model server is not checked, or only in part.
+#[cfg(not(target_arch = "wasm32"))]
+pub(in crate::rules) fn missing_fact(cx: &Context, program: &Program) -> Option<String> {
+    let Some((engine, words)) = program.engine() else {
+        let server = program.workload.filter(|own| own.inference().is_some())?;
+        return server
+            .gpu_memory
+            .is_none()
+            .then(|| "it sets neither `model` nor `gpu.memory`".into());
+    };
+
+    match known_facts(cx, program, &words) {
+        Ok((model, device)) => {
+            apply(&|names| option(program, names), engine, &words, &model, device.memory).err()
+        }
+        Err(reason) => Some(reason),
+    }
+}
+
+fn known_facts<'a>(
+    cx: &Context<'a>,
+    program: &Program,
+    words: &[&str],
+) -> Result<(LanguageModel, Device<'a>), String> {
+    let model = server_options::model(cx.design, program, words)?;
+    let device = largest_gpu(cx, program).ok_or("the size of its GPUs is unknown")?;
+    if device.gpu.product.is_assumed() {
+        return Err(format!("the memory of GPU `{}` is assumed", device.gpu.name));
+    }
+    Ok((model, device))
+}
+
 fn check(
     cx: &Context,
     program: &Program,
@@ -60,12 +93,8 @@ fn check(
     words: &[&str],
     calculation: &mut Calculation,
 ) -> Result<(), String> {
-    let model = server_options::model(cx.design, program, words)?;
-    let device = largest_gpu(cx, program).ok_or("the size of its GPUs is unknown")?;
+    let (model, device) = known_facts(cx, program, words)?;
     let Device { gpu, memory, per_node } = device;
-    if gpu.product.is_assumed() {
-        return Err(format!("the memory of GPU `{}` is assumed", gpu.name));
-    }
     let serving = match apply(&|names| option(program, names), engine, words, &model, memory) {
         Ok(serving) => serving,
         Err(reason) if may_shrink_weights(words) => return Err(reason),

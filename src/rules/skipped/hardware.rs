@@ -1,0 +1,122 @@
+//! The facts of racks, fabrics and hosts that checks can lack.
+
+use super::List;
+use crate::design::{Gpu, GpuVendor, Host, NumaPolicy, Pool, Rack};
+use crate::rules::Context;
+use crate::topology::racks::Load;
+
+pub(super) fn add(cx: &Context, list: &mut List) {
+    for (rack, load) in cx.design.racks.iter().zip(cx.topology.loads(cx.design)) {
+        if load.units > 0 {
+            add_rack(rack, load, list);
+        }
+    }
+    for (_, pool) in cx.pools() {
+        for host in cx.one_host_per_system(&pool.hosts) {
+            add_system(cx, pool, host, list);
+        }
+        for gpu in cx.design.gpu_models(pool) {
+            add_gpu(cx.design.gpu_vendor(pool), gpu, list);
+        }
+    }
+
+    for (_, fabric) in
+        cx.fabrics().filter(|(_, own)| own.is_training() && own.existing && own.leaf.is_none())
+    {
+        list.add(
+            "AIC0503",
+            &format!("fabric `{}`", fabric.name),
+            "its switches are unknown; set `leaf`",
+        );
+    }
+    add_control_plane(cx, list);
+}
+
+fn add_rack(rack: &Rack, load: &Load, list: &mut List) {
+    let path = rack.at.path();
+    let subject = format!("rack `{}`", path.split('[').next().unwrap_or(path));
+
+    match rack.power {
+        None => list.add("AIC0401", &subject, "the rack sets no `power`"),
+        Some(_) if load.power.at_least => list.add("AIC0401", &subject, "a device sets no `power`"),
+        Some(_) => {}
+    }
+    match rack.weight {
+        None => list.add("AIC0406", &subject, "the rack sets no `weight`"),
+        Some(_) if load.weight.at_least => {
+            list.add("AIC0406", &subject, "a device sets no `weight`")
+        }
+        Some(_) => {}
+    }
+    if rack.supply.is_none() {
+        list.add("AIC0403", &subject, "the rack has no `supply`");
+    }
+}
+
+fn add_system(cx: &Context, pool: &Pool, host: &Host, list: &mut List) {
+    let system = &host.system;
+    let subject = format!("system `{}`", system.name);
+
+    if system.product.is_assumed() {
+        list.add("AIC1004", &subject, "its resources are assumed; declare the real ones");
+    }
+    if system.usable_memory.is_none() {
+        list.add("AIC0702", &subject, "it sets no `memory`");
+    }
+    if pool.nodes.is_none()
+        && !system.devices.iter().any(|own| matches!(own.kind, crate::design::DeviceKind::Disk(_)))
+    {
+        list.add("AIC1004", &subject, "its ephemeral storage is unknown; declare `disk boot`");
+    }
+
+    if let Some(rack) = host.rack.map(|id| &cx.design.racks[id]) {
+        if host.height.is_none() && host.machine.is_none() {
+            list.add("AIC0402", &subject, "it sets no `height`");
+        }
+        if rack.supply.is_some() && system.psu.is_none() {
+            list.add("AIC0409", &subject, "it has no `psu`");
+        }
+    }
+
+    let is_aligned =
+        matches!(pool.numa_policy, NumaPolicy::Restricted | NumaPolicy::SingleNumaNode);
+    if is_aligned && system.numa_nodes() > 8 {
+        list.add("AIC0704", &subject, "more than 8 NUMA nodes are not modeled");
+    }
+    if system.links.is_empty() && system.gpus().next().is_some() {
+        let reason = "the places of its devices are unknown; declare a `link` for each";
+        if is_aligned {
+            list.add("AIC0704", &subject, reason);
+        }
+        if pool.rdma.is_some() {
+            list.add("AIC0715", &subject, reason);
+        }
+    }
+}
+
+fn add_gpu(vendor: GpuVendor, gpu: &Gpu, list: &mut List) {
+    let field = match vendor {
+        GpuVendor::Nvidia if gpu.generation().is_none() => "compute_capability",
+        GpuVendor::Amd if gpu.architecture.is_none() => "architecture",
+        _ => return,
+    };
+    list.add("AIC0808", &format!("GPU `{}`", gpu.name), &format!("it sets no `{field}`"));
+}
+
+fn add_control_plane(cx: &Context, list: &mut List) {
+    let Some(plane) = cx.hosted_control_plane() else { return };
+
+    let is_unplaced = |host: &Host| host.rack.is_none() && host.zone.is_none();
+    if plane.etcd_hosts.len() > 2 && plane.etcd_hosts.iter().any(|id| is_unplaced(cx.host(*id))) {
+        list.add("AIC1310", "etcd", "its hosts have no rack or zone");
+    }
+    for host in cx.one_host_per_system(&plane.hosts) {
+        if host.system.memory.is_none() || host.system.threads() == 0 {
+            list.add(
+                "AIC1308",
+                &format!("system `{}`", host.system.name),
+                "it lacks `memory` or a `cpu`",
+            );
+        }
+    }
+}

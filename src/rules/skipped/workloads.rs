@@ -1,0 +1,85 @@
+//! The facts of programs, objects and their cluster that checks can lack.
+
+use super::List;
+use crate::design::{Existing, GpuVendor};
+use crate::nodes::admission::certainly_selects;
+use crate::nodes::placement::Proof;
+use crate::nodes::training::Step;
+use crate::rules::Context;
+use crate::rules::gpus::cuda_version::names_toolkit;
+use crate::rules::workloads::model_does_not_fit::missing_fact;
+
+pub(super) fn add(cx: &Context, list: &mut List) {
+    for program in cx.programs().filter(|program| program.gpus > 0) {
+        if let Some(reason) = missing_fact(cx, &program) {
+            list.add("AIC1023", &program.name, &reason);
+        }
+
+        let has_toolkit =
+            matches!(cx.design.gpu_vendor(program.pool), GpuVendor::Nvidia | GpuVendor::Amd);
+        if has_toolkit && !names_toolkit(program.image.0) {
+            list.add(
+                "AIC0809",
+                &program.name,
+                "the tag of its image names no CUDA or ROCm version",
+            );
+        }
+    }
+
+    add_training(cx, list);
+    add_objects(cx, list);
+
+    for value in &cx.nodes.unread_values {
+        list.add("AIC1412", value, "placement does not read this Helm value");
+    }
+    if cx.nodes.proof == Proof::Unknown {
+        list.add("AIC1010", "the cluster", "the search for a placement reached its limit");
+    }
+}
+
+fn add_training(cx: &Context, list: &mut List) {
+    for (_, workload, _) in cx.workloads().filter(|(_, own, _)| own.is_training() && own.gpus > 0) {
+        let subject = workload.subject();
+        if workload.model().is_none() {
+            list.add("AIC1024", &subject, "it declares no `model`");
+            list.add("AIC1017", &subject, "it declares no `model`");
+            continue;
+        }
+
+        match Step::new(cx.design, cx.topology, workload) {
+            None => list.add("AIC1017", &subject, "its GPU sets no `flops.bf16`"),
+            Some(step) if !step.has_network() => {
+                list.add("AIC1017", &subject, "no fabric connects its hosts")
+            }
+            Some(_) => {}
+        }
+    }
+}
+
+fn add_objects(cx: &Context, list: &mut List) {
+    for object in cx.objects().filter(|object| !object.is_read()) {
+        list.add("AIC1602", &object.to_string(), "its CRD is unknown; pass it with `--schemas`");
+    }
+
+    let is_existing = cx.design.cluster.has(Existing::Kubernetes);
+    for group in cx.manifest_pods() {
+        let subject = group.object.to_string();
+        let hosts = &group.shape.candidates;
+        if !hosts.is_empty()
+            && !hosts.iter().any(|host| certainly_selects(cx.design, cx.nodes, group.spec(), *host))
+        {
+            list.add(
+                "AIC1603",
+                &subject,
+                "it selects node labels that are not among the design's `labels`",
+            );
+        }
+        if is_existing {
+            list.add(
+                "AIC1604",
+                &subject,
+                "the objects and namespaces of an existing cluster are unknown",
+            );
+        }
+    }
+}

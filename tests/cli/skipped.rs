@@ -1,0 +1,47 @@
+//! A summary counts the checks that lack a fact.
+
+use crate::common::{aic, directory, edited};
+
+const DESIGN: &str = r#"use std
+cluster lab { kubernetes = "1.36", dns = 10.1.0.1 }
+host head : control_plane_1u
+host node[2] : l40s_2u
+fabric lan : ethernet { attach = all, existing = true }
+network lan { cidr = 10.1.0.0/24 }
+control_plane { hosts = head }
+pool gpus { hosts = node }
+storage disk : local_path { capacity = 1TB }
+volume data { storage = disk, size = 1GB, access = read_write_once }
+workload chat : inference {
+  image = "example.com/a:cuda12.8", cpu = 2, memory = 8GiB, gpus = 1, gpu { memory = 20GiB }
+  mount { volume = data, path = "/data" }
+}
+"#;
+
+fn run(design: &str, arguments: &[&str]) -> String {
+    let (status, out, errors) = aic(directory(&[("cluster.aic", design)]).path(), arguments);
+    assert_eq!(status, 0, "{errors}");
+    out
+}
+
+#[test]
+fn a_design_with_all_facts_passes_without_a_qualification() {
+    assert!(!run(DESIGN, &["check", "--list-skipped"]).contains("not checked"));
+    assert!(run(DESIGN, &["capacity"]).starts_with("lab: all workloads fit at once\n"));
+}
+
+#[test]
+fn each_missing_fact_is_counted_and_listed() {
+    for (fact, listed) in [
+        (" { capacity = 1TB }", "no `capacity`"),
+        ("cuda", "no CUDA"),
+        (", gpu { memory = 20GiB }", "`gpu.memory`"),
+    ] {
+        let design = edited(DESIGN, fact, "");
+        for command in ["check", "build", "capacity"] {
+            let out = run(&design, &[command]);
+            assert!(out.contains("; 1 not checked (see `aic check --list-skipped`)"), "{out}");
+        }
+        assert!(run(&design, &["check", "--list-skipped"]).contains(listed));
+    }
+}
