@@ -75,7 +75,7 @@ pub fn replace(target: &Path, text: impl AsRef<[u8]>) -> Result<(), String> {
 
 /// Builds a design without a lock file.
 pub fn build(lang: &Lang<'_>) -> Design {
-    crate::build::design(lang, Arc::default())
+    crate::elaborate::design(lang, Arc::default())
 }
 
 /// Finds the pod templates of one object.

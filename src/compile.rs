@@ -18,7 +18,7 @@ use crate::rules::levels::Levels;
 use crate::rules::pipeline::{self, Stage};
 use crate::syntax::trees::Trees;
 use crate::topology::Topology;
-use crate::{build, design, inventory, lang, lock, manifests, nodes, rules, topology};
+use crate::{design, elaborate, inventory, lang, lock, manifests, nodes, rules, topology};
 
 /// The result of [`compile`]: the design, its plan and the diagnostics.
 pub struct Compilation {
@@ -185,7 +185,7 @@ pub(crate) struct Request<'a> {
 #[derive(Default)]
 pub(crate) struct Session {
     trees: Trees,
-    kept: build::Kept,
+    kept: elaborate::Kept,
     /// The values of the last evaluation. They are freed when the user pauses, or else while
     /// another thread places the pods of the next compilation.
     pub garbage: Cell<Option<DeferredDrop>>,
@@ -339,7 +339,7 @@ impl Planned {
         // Loading all switch models is slow. They are only needed to suggest alternatives for a
         // fabric that cannot be planned.
         let is_stuck = self.topology.fabrics.iter().any(|fabric| fabric.fault.is_some());
-        let switch_models = if is_stuck { build::switch_models(lang) } else { Vec::new() };
+        let switch_models = if is_stuck { elaborate::switch_models(lang) } else { Vec::new() };
         let context = rules::Context {
             design: &self.design,
             topology: &self.topology,
@@ -447,13 +447,13 @@ fn build_design(lang: &Lang<'_>, entry: &str, request: Request) -> (Design, Opti
     let kept = request.session.map(|session| &session.kept);
     let known = request.before.and_then(|before| before.parsed_lock.as_ref());
     if known.is_some_and(|known| Arc::ptr_eq(&known.lock, &lock)) {
-        return (build::design_with(kept, lang, lock), parsed);
+        return (elaborate::design_with(kept, lang, lock), parsed);
     }
 
     let (clashes, mut design) = parallel::beside(
         lock.things.len() >= PARALLEL_DEVICES,
         || lock::clash_faults(&lock),
-        || build::design_with(kept, lang, lock.clone()),
+        || elaborate::design_with(kept, lang, lock.clone()),
     );
     if !clashes.is_empty() {
         // The design has its own copy of the lock if a path is spelled differently.

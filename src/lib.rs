@@ -37,7 +37,6 @@
 
 mod addons;
 pub mod base;
-pub mod build;
 pub mod bundle;
 pub mod check;
 #[cfg(not(target_arch = "wasm32"))]
@@ -48,6 +47,7 @@ mod compile;
 pub mod design;
 pub mod disk;
 pub mod docgen;
+mod elaborate;
 pub mod evidence;
 pub mod export;
 mod flows;
@@ -89,3 +89,8 @@ pub use inventory as lists;
 #[doc(hidden)]
 #[deprecated(since = "0.3.0", note = "use `docgen`")]
 pub use docgen as site;
+
+#[doc(hidden)]
+pub mod build {
+    pub use crate::elaborate::{design, switch_models};
+}

@@ -9,11 +9,11 @@ use super::options::{compile, options, single_target};
 use super::{CompileArgs, Format, check, print_json, print_line};
 use crate::base::compact::map_of;
 use crate::base::names::{grouped, nearest};
-use crate::build::checkpoint::Directory;
-use crate::build::models_and_gpus;
 use crate::design::devices::Gpus;
 use crate::design::model_fit::{Serving, Verdict, gib, missing_capability, visible_memory};
 use crate::design::{DataType, Design, Engine, Gpu, LanguageModel};
+use crate::elaborate::checkpoint::Directory;
+use crate::elaborate::models_and_gpus;
 use crate::lang::{Lang, Options};
 
 #[derive(Args)]

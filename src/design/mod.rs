@@ -1,5 +1,5 @@
 //! The cluster as plain typed data, which is the compiler's intermediate representation. `lang` and
-//! `build` produce a [`Design`]. The planner, rules and outputs read it and do not depend on the
+//! `elaborate` produce a [`Design`]. The planner, rules and outputs read it and do not depend on the
 //! language.
 //!
 //! Defaults are already applied, so `None` means that the cluster does not have the feature. In
@@ -344,7 +344,7 @@ pub use LockedDevice as Standing;
 
 #[doc(hidden)]
 #[deprecated(since = "0.3.0", note = "use `build::switch_models`")]
-pub use crate::build::switch_models;
+pub use crate::elaborate::switch_models;
 
 #[doc(hidden)]
 #[deprecated(since = "0.3.0", note = "use `build::design`")]

@@ -20,7 +20,7 @@
 //! | `required` | required | the value |
 //! | `optional` | optional | an `Option` |
 //! | `default` | optional | the value, or the default, which is a language expression |
-//! | `derived` | optional | the value, or a value that `build` derives from other declarations |
+//! | `derived` | optional | the value, or a value that `elaborate` derives from other declarations |
 //! | `later` | optional | an `Option`; the stage that uses the field derives a missing value |
 //! | `filled` | optional | the value, or else 0, an empty string or an empty collection |
 //!
@@ -59,7 +59,7 @@ use crate::design::{Amount, Origin, PortRef, SwitchModel, SystemRow};
 /// The body of a declaration or group, from which a struct reads its members. The getters look up
 /// the field `name`. An invalid field returns no value, and its error has already been reported.
 ///
-/// `build` implements this trait for evaluated programs. A trait is needed because the language
+/// `elaborate` implements this trait for evaluated programs. A trait is needed because the language
 /// depends on this module, so this module cannot import the language.
 pub trait Source: Sized {
     /// Whether the design sets the field.

@@ -9,7 +9,7 @@ const LAYERS: &[&[&str]] = &[
     &["syntax", "format", "openapi"],
     &["schema", "design"],
     &["lang"],
-    &["build"],
+    &["elaborate"],
     &["topology", "lock", "manifests"],
     &["inventory", "inputs"],
     &["evidence"],
