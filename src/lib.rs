@@ -38,6 +38,7 @@
 mod addons;
 pub mod base;
 pub mod bundle;
+mod bundle_rules;
 pub mod check;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod cli;
@@ -64,6 +65,7 @@ pub mod manifests;
 pub mod nodes;
 mod objects;
 pub mod openapi;
+mod pending;
 pub mod picture;
 pub mod project;
 #[cfg(not(target_arch = "wasm32"))]

@@ -61,7 +61,7 @@ pub(super) fn finish(c: &mut Compilation, levels: &Levels) {
 
     let mut notes = skipped_notes(&survey, &c.sources);
     notes.extend(std::mem::take(&mut c.placeholders).notes());
-    notes.extend(super::pending::explain(c, &survey));
+    notes.extend(crate::pending::explain(c, &survey));
     c.report(Stage::Command, notes, levels);
 
     // Within a severity, diagnostics that point into the checked files come first.

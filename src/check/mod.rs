@@ -1,18 +1,14 @@
 //! The entry point for checking a program. The CLI, the language server, the browser page and the
 //! tests all call it, so they report the same diagnostics.
 
-mod crds;
 pub(crate) mod files;
-mod final_objects;
-mod pending;
-mod pod_security;
-pub(crate) mod references;
 pub(crate) mod suggestions;
 
-pub use crds::against_crds;
+pub use crate::bundle_rules::crds::against_crds;
 
 use crate::Compilation;
 use crate::base::{Diagnostic, Severity, Sources};
+use crate::bundle_rules::{final_objects, pod_security, references};
 use crate::compile::{self, Request};
 use crate::lang::Options;
 use crate::lower::patches::Applied;

@@ -159,5 +159,5 @@ pub(crate) fn patched(compilation: &Compilation) -> (Artifacts, patches::Applied
 #[doc(hidden)]
 #[deprecated(since = "0.3.0", note = "use `check`")]
 pub mod manifests {
-    pub use crate::check::references::examine;
+    pub use crate::bundle_rules::references::examine;
 }

@@ -243,7 +243,7 @@ enum Check {
     /// Like `Computed`, if the calculations are slow. The first function omits those that find no
     /// problem.
     Explained(Calculate, Calculate),
-    /// Runs in `check::references`, because it needs the generated bundle.
+    /// Runs in `bundle_rules`, because it needs the generated bundle.
     Bundle,
     /// The add-on stage reports the rule.
     Addons,

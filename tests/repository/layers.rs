@@ -20,6 +20,7 @@ const LAYERS: &[&[&str]] = &[
     &["rules"],
     &["compile", "Compilation", "choices", "compile_with_references"],
     &["picture", "lower"],
+    &["bundle_rules", "pending"],
     &["check", "Checked", "bundle", "compare", "export", "docgen", "project", "import", "verify"],
     &["lsp", "cli"],
     &["compat", "lib", "main"],

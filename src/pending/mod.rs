@@ -126,7 +126,7 @@ fn amount(name: &str, thousandths: i128) -> String {
 const MOST: usize = 500;
 
 /// One diagnostic per pending pod or unadmitted Workload in the checked files, up to `MOST`.
-pub(super) fn explain(c: &Compilation, survey: &Survey) -> Vec<Diagnostic> {
+pub(crate) fn explain(c: &Compilation, survey: &Survey) -> Vec<Diagnostic> {
     let Some(dump) = read_dump(c, survey) else { return Vec::new() };
     let cluster = nodes::Cluster::new(&dump);
 

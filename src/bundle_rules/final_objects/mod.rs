@@ -23,7 +23,7 @@ use crate::rules::{self, has};
 use selection::{Identity, Selection};
 
 /// `known` are the diagnostics that this stage has found without the generated objects.
-pub(super) fn examine(
+pub(crate) fn examine(
     c: &mut Compilation,
     bundle: &Artifacts,
     changes: &[Change],

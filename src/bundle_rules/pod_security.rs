@@ -26,7 +26,7 @@ enum Level<'a> {
     Unknown,
 }
 
-pub(super) fn examine(c: &Compilation, bundle: &Artifacts) -> Vec<Diagnostic> {
+pub(crate) fn examine(c: &Compilation, bundle: &Artifacts) -> Vec<Diagnostic> {
     let levels = levels(c, bundle);
     let mut out = Vec::new();
     for manifest in &c.manifests {
