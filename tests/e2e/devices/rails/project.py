@@ -53,7 +53,7 @@ class Project:
         self.fabrics = {fabric["name"]: fabric for fabric in plan["fabrics"]}
         self.nodes = {host["name"]: host for host in plan["hosts"] if host["pool"]}
         self.rdma_nodes = [name for name in self.nodes if self.resources(name)]
-        self.ports = {host["name"]: cabled_ports(host, self.fabrics, self.cables) for host in plan["hosts"]}
+        self.ports = {host["name"]: cabled_ports(host, self.fabrics, self.cables) for host in self.design["hosts"]}
 
         self.enter_macs()
         aic("build")
