@@ -328,7 +328,7 @@ impl Planned {
         let garbage = request.session.and_then(|session| session.garbage.take());
         parallel::join(
             is_large && garbage.is_some(),
-            || nodes::placement::place(&design, &manifests, &mut nodes),
+            || crate::simulate::placement::place(&design, &manifests, &mut nodes),
             || drop(garbage),
         );
         Self { design, topology, manifests, nodes, addons, parsed_lock, passed_rules }

@@ -72,6 +72,7 @@ pub mod project;
 pub mod revision;
 pub mod rules;
 pub mod schema;
+mod simulate;
 pub mod syntax;
 pub mod topology;
 pub mod verify;

@@ -15,7 +15,7 @@ use crate::lower::kubernetes::QUEUE_LABEL;
 use crate::lower::kubernetes::workloads::is_shared;
 use crate::lower::object::Document;
 use crate::lower::{self, yaml};
-use crate::nodes::queues::ledger::Ledger;
+use crate::simulate::queues::ledger::Ledger;
 
 #[derive(Args)]
 pub struct Arguments {

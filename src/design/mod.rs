@@ -1,6 +1,6 @@
 //! The cluster as plain typed data, which is the compiler's intermediate representation. `lang` and
-//! `elaborate` produce a [`Design`]. The planner, rules and outputs read it and do not depend on the
-//! language.
+//! `elaborate` produce a [`Design`]. The planner, rules and outputs read it and do not depend on
+//! the language.
 //!
 //! Defaults are already applied, so `None` means that the cluster does not have the feature. In
 //! product data, `None` means that the data sheet does not give the value.

@@ -145,7 +145,7 @@ pub(crate) fn certainly_selects(design: &Design, nodes: &Nodes, spec: &Node, hos
 }
 
 /// Returns the pool that uses a RuntimeClass, and the class name.
-pub(super) fn pool_of_class(design: &Design, class: &str) -> Option<(PoolId, String)> {
+pub(crate) fn pool_of_class(design: &Design, class: &str) -> Option<(PoolId, String)> {
     design.pools.with_ids().find_map(|(id, pool)| {
         let (name, _) = runtime::class(design, pool)?;
         (name == class).then_some((id, name))

@@ -4,15 +4,15 @@ use std::cell::{OnceCell, RefCell};
 use std::sync::Arc;
 
 use super::Nodes;
-use super::failures::Dependencies;
 use super::resources::shape;
-use super::training::{Step, state};
 use crate::base::{Dimension, Id, Quantity, Rational};
 use crate::design::{
     Design, FabricId, HostId, PoolId, RackId, Sharding, Storage, StorageId, Workload,
 };
 use crate::lang::{Attribute, Attributes, Planned, Value};
 use crate::manifests::Manifest;
+use crate::simulate::failures::Dependencies;
+use crate::simulate::training::{Step, state};
 use crate::topology::analysis::Loss;
 use crate::topology::{FabricPlan, Switch, Tier, Topology, is_management, storage};
 

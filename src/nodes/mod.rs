@@ -1,23 +1,16 @@
 //! The Kubernetes view of a design: node labels, taints and resources, the pod shapes of each
-//! workload, and a simulated placement of all pods.
+//! workload, and the hosts on which `simulate` has placed them.
 
 pub mod admission;
 pub mod attributes;
-pub mod collectives;
 pub(crate) mod defaults;
-pub(crate) mod failures;
 pub(crate) mod filter;
 pub mod levels;
 pub(crate) mod patched;
-pub mod placement;
 pub(crate) mod pods;
-pub mod queues;
 pub mod resources;
 pub mod runtime;
 pub mod sandbox;
-pub(crate) mod startup;
-pub(crate) mod topology_manager;
-pub(crate) mod training;
 
 use crate::base::{Id, Table};
 use std::collections::BTreeMap;
@@ -30,7 +23,9 @@ use crate::design::{
 use crate::manifests::Manifest;
 use crate::topology::Topology;
 
-pub use failures::AddonClaim;
+pub use crate::simulate::failures::AddonClaim;
+#[doc(hidden)]
+pub use crate::simulate::{collectives, placement, queues};
 pub use pods::PodShape;
 pub(crate) use pods::{SIDECAR_MEMORY, SIDECAR_MILLICORES};
 use resources::amount;

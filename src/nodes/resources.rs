@@ -19,12 +19,12 @@ const KI: i128 = 1 << 10;
 const UNKNOWN_BOOT: i128 = 200_000_000_000;
 
 /// The amount of a resource, or 0 if it is absent.
-pub(super) fn amount(resources: &Resources, name: &str) -> i128 {
+pub(crate) fn amount(resources: &Resources, name: &str) -> i128 {
     resources.get(name).copied().unwrap_or(0)
 }
 
 /// Whether `free` covers every request in `needs`.
-pub(super) fn satisfies(free: &Resources, needs: &Resources) -> bool {
+pub(crate) fn satisfies(free: &Resources, needs: &Resources) -> bool {
     needs.iter().all(|(name, amount)| free.get(name).is_some_and(|have| have >= amount))
 }
 

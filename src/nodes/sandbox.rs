@@ -42,7 +42,7 @@ fn is_amd(system: &System) -> bool {
 
 impl Shim {
     /// The virtual machine's overhead in addition to the pod's requests.
-    pub(super) fn resources(&self) -> Resources {
+    pub(crate) fn resources(&self) -> Resources {
         map_of([("cpu".to_owned(), 1), ("memory".to_owned(), self.memory << 20)])
     }
 }

@@ -4,7 +4,7 @@ use super::Verifier;
 use crate::base::Diagnostic;
 use crate::design::Workload;
 use crate::evidence::facts::{Fact, Value};
-use crate::nodes::training::Step;
+use crate::simulate::training::Step;
 
 /// The estimate is a model, so only a larger difference is a finding.
 const TOLERANCE: f64 = 1.25;

@@ -13,7 +13,7 @@ const LAYERS: &[&[&str]] = &[
     &["topology", "lock", "manifests"],
     &["inventory", "inputs"],
     &["evidence"],
-    &["nodes"],
+    &["nodes", "simulate"],
     &["objects"],
     &["addons"],
     &["flows"],

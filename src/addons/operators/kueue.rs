@@ -8,15 +8,15 @@ use super::{Catalogued, Existing, Operator, Wave, for_scheduler, replicas};
 use crate::addons::Context;
 use crate::base::compact::{Order as _, map_of};
 use crate::design::{Defaults, Design, Scheduler, WorkloadWord};
-use crate::nodes::queues::quotas::configures_kueue;
 use crate::nodes::resources::device_class;
-use crate::nodes::startup;
 use crate::objects::folder::Folder;
 use crate::objects::kinds::openshift::{
     Admission, GangScheduling, Integrations, Kueue, KueueConfig, KueueSpec, WorkloadManagement,
 };
 use crate::objects::object::{Document, ObjectBuilder};
 use crate::objects::yaml;
+use crate::simulate::queues::quotas::configures_kueue;
+use crate::simulate::startup;
 use crate::versions::{self, packages};
 
 /// The Kueue release.

@@ -6,7 +6,7 @@ use crate::base::Rational;
 use crate::base::names::{count_of, grouped, list_of, some_of};
 use crate::base::quantity::{decimal, to_f64};
 use crate::design::{HostId, Volume, Workload};
-use crate::nodes::failures::{Case, Dependencies, Effect, Fate, Outage};
+use crate::simulate::failures::{Case, Dependencies, Effect, Fate, Outage};
 use crate::topology::graph::{Device, Durability, Graph, Limit};
 use crate::topology::racks::feed_stops;
 

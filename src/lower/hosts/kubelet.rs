@@ -16,7 +16,7 @@ use crate::design::{
 };
 use crate::nodes::PodShape;
 use crate::nodes::resources::format_bytes;
-use crate::nodes::topology_manager::reserved_cores;
+use crate::simulate::topology_manager::reserved_cores;
 use crate::versions::Feature;
 
 /// An inclusive range of CPU numbers.

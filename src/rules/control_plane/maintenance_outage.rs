@@ -1,7 +1,7 @@
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::nodes::failures::Dependencies;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::simulate::failures::Dependencies;
 use crate::topology::graph::Device;
 
 pub static RULE: Rule = Rule {

@@ -4,12 +4,10 @@ use crate::base::compact::IntoMap as _;
 use crate::base::quantity::format_bytes;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Workload, WorkloadId, WorkloadWord};
-use crate::nodes::{
-    PodShape,
-    placement::{Proof, addons::DAEMON_SET},
-};
+use crate::nodes::PodShape;
 use crate::rules::workloads::room::{Room, memory, role_prefix};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, workloads};
+use crate::simulate::placement::{Proof, addons::DAEMON_SET};
 
 pub static RULE: Rule = Rule {
     code: "AIC1412",

@@ -2,8 +2,9 @@ use std::collections::BTreeSet;
 
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{FabricId, HostId, Pool, Storage};
-use crate::nodes::{collectives, resources::rail_ports};
+use crate::nodes::resources::rail_ports;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::simulate::collectives;
 
 pub static RULE: Rule = Rule {
     code: "AIC0715",

@@ -6,9 +6,9 @@ use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{HostId, Manager, NumaPolicy, NumaScope, Pool, WorkloadWord};
 use crate::manifests::pods::{Amounts, requests_of};
 use crate::nodes::resources::{format_amount, is_gpu};
-use crate::nodes::topology_manager::{Admission, Demand};
 use crate::nodes::{PodShape, Resources};
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::simulate::topology_manager::{Admission, Demand};
 
 pub static RULE: Rule = Rule {
     code: "AIC0704",

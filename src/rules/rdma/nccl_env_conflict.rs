@@ -3,10 +3,10 @@ use std::collections::BTreeMap;
 use crate::base::compact::IntoMap as _;
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::Pool;
-use crate::nodes::collectives;
 use crate::nodes::resources::rail_ports;
 use crate::rules::programs::{Program, Variable};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
+use crate::simulate::collectives;
 
 pub static RULE: Rule = Rule {
     code: "AIC0904",

@@ -3,11 +3,11 @@
 use super::List;
 use crate::design::{Existing, GpuVendor};
 use crate::nodes::admission::certainly_selects;
-use crate::nodes::placement::Proof;
-use crate::nodes::training::Step;
 use crate::rules::Context;
 use crate::rules::gpus::cuda_version::names_toolkit;
 use crate::rules::workloads::model_does_not_fit::missing_fact;
+use crate::simulate::placement::Proof;
+use crate::simulate::training::Step;
 
 pub(super) fn add(cx: &Context, list: &mut List) {
     for program in cx.programs().filter(|program| program.gpus > 0) {

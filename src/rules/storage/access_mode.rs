@@ -2,8 +2,8 @@ use super::{is_single_node, kind_of};
 use crate::base::names::some_of;
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{Access, Edit, Mount, PartKind, Storage, StorageKind, Volume, Workload};
-use crate::nodes::placement::volumes::{SharedClaim, Sharing};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::simulate::placement::volumes::{SharedClaim, Sharing};
 
 pub static RULE: Rule = Rule {
     code: "AIC1201",

@@ -1,7 +1,7 @@
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Pool, Workload};
-use crate::nodes::collectives::rail_only;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
+use crate::simulate::collectives::rail_only;
 
 pub static RULE: Rule = Rule {
     code: "AIC1014",

@@ -1,7 +1,7 @@
 use crate::base::{Diagnostic, Severity};
 use crate::design::{Pool, Workload};
-use crate::nodes::training::{Step, seconds};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
+use crate::simulate::training::{Step, seconds};
 
 pub static RULE: Rule = Rule {
     code: "AIC1017",

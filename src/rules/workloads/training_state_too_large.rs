@@ -2,9 +2,9 @@ use super::model_does_not_fit::largest_gpu;
 use crate::base::Severity;
 use crate::design::model_fit::gib;
 use crate::design::{Model, Sharding, Workload};
-use crate::nodes::training::state;
 use crate::rules::Calculation;
 use crate::rules::{Check, Context, Coverage::*, Rule};
+use crate::simulate::training::state;
 
 pub static RULE: Rule = Rule {
     code: "AIC1024",

@@ -3,7 +3,7 @@
 //!
 //! `devices` expands a failure through racks, feeds, zones and virtual machines. `mesh` holds the
 //! switches and cables of a fabric. `storage` finds the path to a storage, and `throughput` its
-//! bottleneck. `nodes::failures` adds the control plane and the workloads.
+//! bottleneck. `simulate::failures` adds the control plane and the workloads.
 
 mod devices;
 mod mesh;

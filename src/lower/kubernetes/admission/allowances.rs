@@ -12,8 +12,8 @@ use crate::lower::kubernetes::scheduling::{gang_priority, priority_name, schedul
 use crate::lower::{Artifacts, patches};
 use crate::manifests::security::CAPABILITIES;
 use crate::manifests::templates::{self, containers};
-use crate::nodes::queues::requests::priority;
 use crate::nodes::{runtime, selector};
+use crate::simulate::queues::requests::priority;
 
 /// The grace period that every user can ask for.
 const GRACE_SECONDS: i64 = 300;

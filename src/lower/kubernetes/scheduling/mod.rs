@@ -15,8 +15,8 @@ use super::super::{Artifacts, object::Document};
 use super::Input;
 use crate::design::{Design, Origin, PoolId, Queue, Reclaim, Scheduler, Workload, WorkloadWord};
 use crate::nodes::PodShape;
-use crate::nodes::queues::quotas::{configures_kueue, default_priority};
-use crate::nodes::queues::requests::priority;
+use crate::simulate::queues::quotas::{configures_kueue, default_priority};
+use crate::simulate::queues::requests::priority;
 
 pub use kueue::{PRIORITY_LABEL, QUEUE_LABEL, TIME_LIMIT_LABEL};
 pub use volcano::{NAME as VOLCANO, network_topology};

@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::EnvVar;
 use super::super::super::kinds::env_var;
 use super::template::Template;
 use crate::design::{Design, GpuVendor, Pool, Rdma};
-use crate::nodes::collectives;
+use crate::simulate::collectives;
 
 /// The environment variables for an RDMA pod.
 pub(super) fn environment(template: &Template) -> Vec<EnvVar> {

@@ -16,7 +16,8 @@ use super::super::{collectives, training, transfer};
 use crate::base::quantity::to_f64;
 use crate::design::GpuVendor;
 use crate::design::{Manager, VolumeId};
-use crate::nodes::{SIDECAR_MILLICORES, resources, startup};
+use crate::nodes::{SIDECAR_MILLICORES, resources};
+use crate::simulate::startup;
 
 pub(super) fn hide_gpus() -> EnvVar {
     env_var("NVIDIA_VISIBLE_DEVICES", "void")

@@ -11,10 +11,10 @@ pub(crate) mod requests;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::Nodes;
-use super::resources::is_gpu;
 use crate::design::{Design, PoolId, Queue, QueueId};
 use crate::manifests::Manifest;
+use crate::nodes::Nodes;
+use crate::nodes::resources::is_gpu;
 use ledger::{Ledger, Shortfall};
 use quotas::Quotas;
 use requests::Request;
@@ -81,7 +81,7 @@ impl Obstacle {
 
 impl Nodes {
     /// Derives the quotas and the requests from the pods, and labels the nodes of shared flavors.
-    pub(super) fn add_queues(&mut self, design: &Design, manifests: &[Manifest]) {
+    pub(crate) fn add_queues(&mut self, design: &Design, manifests: &[Manifest]) {
         // The bundle's quotas do not change if hosts are lost.
         if self.admission.quotas.of_queue.is_empty() {
             self.admission.quotas = Arc::new(Quotas::derive(design, self));
@@ -126,7 +126,12 @@ impl Nodes {
     }
 
     /// Whether a queue admits one more pod of a shape while all declared workloads run.
-    pub(crate) fn has_quota(&self, queue: QueueId, pool: PoolId, shape: &super::PodShape) -> bool {
+    pub(crate) fn has_quota(
+        &self,
+        queue: QueueId,
+        pool: PoolId,
+        shape: &crate::nodes::PodShape,
+    ) -> bool {
         let Admission { quotas, ledger, .. } = &self.admission;
         quotas.in_pool(queue, pool).is_none_or(|quota| {
             ledger.shortfall(quotas, queue, quota, &quotas.charge([(shape, 1)])).is_none()

@@ -17,12 +17,12 @@ use crate::nodes::NodeShape;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::admission::{Applicant, is_among};
-use super::resources::{amount, satisfies};
-use super::{Nodes, PodShape, Resources, format_amount, levels};
 use crate::base::names::count_of;
 use crate::design::{Design, Host, HostId, Level, Pool, PoolId, Workload, WorkloadId, gpu_choice};
 use crate::manifests::Manifest;
+use crate::nodes::admission::{Applicant, is_among};
+use crate::nodes::resources::{amount, satisfies};
+use crate::nodes::{Nodes, PodShape, Resources, format_amount, levels};
 pub(crate) use queued::displaced_by_jobs;
 use search::{Outcome, Placement, Problem, Task};
 
@@ -275,10 +275,10 @@ fn candidates_of_manifest(
     let mut known: BTreeMap<(String, Resources), Arc<[HostId]>> = BTreeMap::new();
     for (shape, (object, pods)) in shapes.iter_mut().zip(manifest.started()) {
         let Some(spec) = pods.spec() else { continue };
-        let pool = super::admission::pool_of_class(design, spec.str("runtimeClassName"))
+        let pool = crate::nodes::admission::pool_of_class(design, spec.str("runtimeClassName"))
             .map(|(id, _)| id)
             .or(design.pool_of(workload));
-        let shim = pool.and_then(|id| super::sandbox::shim(design, &design.pools[id]));
+        let shim = pool.and_then(|id| crate::nodes::sandbox::shim(design, &design.pools[id]));
         shape.overhead =
             shim.filter(|_| !spec.has("overhead")).map(|shim| shim.resources()).unwrap_or_default();
         let (applicant, fits) = (

@@ -15,11 +15,11 @@ pub(crate) use effects::Effect;
 pub(crate) use outage::{Fate, Outage};
 pub(crate) use survey::Case;
 
-use super::Nodes;
 use super::placement::restart::{Owner, Restarts};
 use crate::base::endpoint::Endpoint;
 use crate::design::{Design, HostId, StorageId};
 use crate::manifests::Manifest;
+use crate::nodes::Nodes;
 use crate::topology::Topology;
 use crate::topology::graph::{Graph, Server};
 

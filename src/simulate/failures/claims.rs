@@ -9,8 +9,8 @@ use crate::base::Span;
 use crate::design::{Design, FabricId, HostId, PoolRole, StorageId, Workload};
 use crate::manifests::yaml::Node;
 use crate::manifests::{Manifest, Object, Pods, volumes};
-use crate::nodes::placement::restart::Owner;
 use crate::nodes::{Nodes, PodShape, resources};
+use crate::simulate::placement::restart::Owner;
 use crate::topology::graph::{Gap, Graph, Server};
 
 /// A storage that the pods of an add-on connect to.

@@ -6,8 +6,8 @@
 //! node. Source: kubernetes/kubernetes, pkg/kubelet/cm: topologymanager/policy.go, the static
 //! policies of cpumanager and memorymanager, and devicemanager/topology_hints.go.
 
-use super::resources::{self, Resources};
 use crate::design::{Design, HostId, Manager, NumaPolicy, Pool, Rdma, System};
+use crate::nodes::resources::{self, Resources};
 use crate::topology::DeviceGraph;
 
 /// The kubelet's default for `max-allowable-numa-nodes`.

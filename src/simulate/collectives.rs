@@ -2,10 +2,10 @@
 //! names) on AMD GPUs, and HCCL on Gaudi. Generated pods use these settings, and rules compare user
 //! settings with them.
 
-use super::resources::RailPort;
 use crate::design::devices::identity::PortIdentity;
 use crate::design::devices::layouts::Layout;
 use crate::design::{Design, Fabric, FabricId, FabricWord, GpuVendor, Pool, Rdma, ShapeWord};
+use crate::nodes::resources::RailPort;
 
 /// An environment variable and its value.
 pub type Variable = (&'static str, String);
