@@ -147,16 +147,16 @@ def removed_disk():
 
 def lose_rack(volumes):
     """The erasure-coded pools have the failure domain `host`, so they pause until Ceph has restored their chunks."""
-    lost = [name for name, host in bundle.hosts().items() if host["rack"] == "a"]
+    lost = {name: host["address"] for name, host in bundle.hosts().items() if host["rack"] == "a"}
     for name in lost:
         machines.switch_off(name)
 
     assert wait(lambda: all(rook.layout()[name] == ("a", ["down"]) for name in lost), 300)
-    assert wait(lambda: rook.is_served_without("files", lost), 300), "no metadata server has taken over"
+    assert wait(lambda: rook.is_served_without("files", lost.values()), 300), "no metadata server has taken over"
     guest.visit([volume for volume in volumes if "coded" not in volume.name], "lost_rack")
 
     lab.run(f"sh install/operate.sh ceph-recover {' '.join(lost)}")
-    assert wait(lambda: rook.is_served_without("coded-files", lost), 300), "no metadata server has taken over"
+    assert wait(lambda: rook.is_served_without("coded-files", lost.values()), 300), "no metadata server has taken over"
     guest.visit(volumes, "recovered")
 
 

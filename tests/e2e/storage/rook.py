@@ -61,7 +61,6 @@ def quorum_addresses():
     ]
 
 
-def is_served_without(filesystem, hosts):
+def is_served_without(filesystem, addresses):
     servers = ceph(f"fs get {filesystem}")["mdsmap"]["info"].values()
-    active = [server["name"] for server in servers if server["state"] == "up:active"]
-    return any(ceph(f"mds metadata {name}")["hostname"] not in hosts for name in active)
+    return any(server["state"] == "up:active" and server["addr"].split(":")[0] not in addresses for server in servers)
