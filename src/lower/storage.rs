@@ -121,10 +121,14 @@ fn heal_row(
     raw: Rational,
 ) -> String {
     let cells = match restorable(d, storage, part, lost) {
-        Some(limit) => format!(
+        Some(recovery) if !recovery.is_complete => format!(
+            "CRUSH can miss the few {}s that lack a copy | no recovery is promised",
+            part.failure_domain
+        ),
+        Some(recovery) => format!(
             "the rest × Ceph's backfill ratio / imbalance | {}: can recover if at most {} % full",
-            bytes(Some(limit)),
-            percent(limit / raw, 1)
+            bytes(Some(recovery.bytes)),
+            percent(recovery.bytes / raw, 1)
         ),
         None => format!(
             "too few {}s remain, or several fail at once | no recovery is promised",

@@ -132,6 +132,12 @@ fn recoverable(storage: &Storage, domains: &[Rational], width: i64) -> Rational 
     placeable(&left, width) * backfill_ratio(ceph)
 }
 
+pub(crate) struct Recovery {
+    pub bytes: Rational,
+    /// Whether CRUSH is expected to find new disks for every placement group.
+    pub is_complete: bool,
+}
+
 /// The raw bytes of a part that Ceph can restore after it has lost any one host, rack or zone.
 /// `None` if too few failure domains are left, or if such a loss can take several replicas.
 pub(crate) fn restorable(
@@ -139,7 +145,7 @@ pub(crate) fn restorable(
     storage: &Storage,
     part: &StoragePart,
     lost: FailureDomain,
-) -> Option<Rational> {
+) -> Option<Recovery> {
     let ceph = storage.ceph()?;
 
     // The bytes of each failure domain, by the unit of hardware that can be lost.
@@ -157,6 +163,9 @@ pub(crate) fn restorable(
 
     let sizes = Vec::from_iter(units.values().map(|own| total(own.values().copied())));
     let spread = imbalance::disk_spread(design, storage);
+    let disks =
+        design.disks_of(storage).iter().map(|group| group.facts.count * group.hosts.len()).sum();
+    let mut is_complete = true;
     let mut tried = BTreeSet::new();
     let mut worst = total(sizes.iter().copied());
     for (index, own) in units.values().enumerate() {
@@ -171,13 +180,15 @@ pub(crate) fn restorable(
         if (left.len() as i64) < part.width() {
             return None;
         }
+        is_complete &= imbalance::maps_all_groups(&left, largest, part, disks);
+
         let mut excess = imbalance::after_loss(&left, largest, part.width(), spread);
         if part.erasure.is_some() && own.len() > 1 {
             excess = excess.max(imbalance::within_domain(&sizes, index, largest, part.width()));
         }
         worst = worst.min(placeable(&left, part.width()) / excess);
     }
-    Some(worst * backfill_ratio(ceph))
+    Some(Recovery { bytes: worst * backfill_ratio(ceph), is_complete })
 }
 
 /// Returns the fraction of raw capacity that can be filled. This is `fill`, reduced so that no disk
@@ -192,7 +203,8 @@ pub fn usable_share(design: &Design, storage: &Storage, part: &StoragePart) -> R
     let level = ceph.fill.value.min(backfill_ratio(ceph) / imbalance::intact(&domains));
     let intact = placeable(&domains, part.width()) * level;
     let losses = [FailureDomain::Host, part.failure_domain];
-    let limits = losses.into_iter().filter_map(|lost| restorable(design, storage, part, lost));
+    let limits =
+        losses.into_iter().filter_map(|lost| Some(restorable(design, storage, part, lost)?.bytes));
     (limits.fold(intact, Rational::min) / raw * 10_000).floor() / 10_000
 }
 

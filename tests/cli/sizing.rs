@@ -138,7 +138,7 @@ fn ceph_follows_its_ratios_domains_and_links() {
             "rack r[3] { host osd[if index == 0 then 4 else 1] : box }",
             "failure_domain = rack"
         ),
-        78
+        69
     );
 
     let slow = ceph("rack r[8] { host osd : box }", 2, "[12] : fast", "")

@@ -69,7 +69,11 @@ const OLD_VOLUMES: &str = "existing volumes keep the old server and parameters o
 impl<'a> Rollout<'a> {
     pub(super) fn apply(&self, directory: &str) -> Action {
         match self.comparison.controller {
-            "none" => Action::Run(format!("kubectl apply --server-side -k {directory}")),
+            "none" => {
+                let has_ceph = directory == "kubernetes/storage" && self.after.ceph().is_some();
+                let options = crate::objects::folder::Folder::Storage.apply_options(has_ceph);
+                Action::Run(format!("kubectl apply {options} -k {directory}"))
+            }
             name => Action::instruction(format!(
                 "push {directory}, and wait until {name} has applied it"
             )),

@@ -6,7 +6,7 @@
 
 use crate::base::Rational;
 use crate::base::quantity::to_f64;
-use crate::design::{Design, Storage};
+use crate::design::{Design, Storage, StoragePart};
 
 const BALANCED: f64 = 1.05;
 const UNEVEN: f64 = 1.2;
@@ -58,6 +58,26 @@ pub(super) fn within_domain(
     rounded_up(
         skew(domains, width) * UNEVEN * to_f64(domains[index]) / to_f64(left[index]) * remaining,
     )
+}
+
+/// CRUSH gives up on the last copy of a placement group after a fixed number of draws. A draw fails
+/// if it hits a lost disk, or a domain that already has a copy.
+pub(super) fn maps_all_groups(
+    left: &[Rational],
+    lost: Rational,
+    part: &StoragePart,
+    disks: usize,
+) -> bool {
+    const GROUPS_PER_DISK: f64 = 100.0;
+    let draws = if part.erasure.is_some() { 100 } else { 50 };
+
+    let mut free = left.to_vec();
+    free.sort_unstable();
+    free.truncate((left.len() + 1).saturating_sub(part.width() as usize));
+    let chance = sum(&free) / (sum(left) + to_f64(lost));
+
+    let groups = GROUPS_PER_DISK * disks as f64 / part.width() as f64;
+    groups * (1.0 - chance).powi(draws) < 0.1
 }
 
 /// CRUSH draws `width` different domains, so it draws the smallest one more often than its share.

@@ -49,6 +49,12 @@ fn the_reported_capacity_fits_into_the_recorded_crush_maps() {
         let fullest = number("fullest").max(number("fullest_after_failure")) * scale;
         assert!(fullest > 0.0 && fullest <= number("backfill_ratio"), "{map}");
         assert_eq!(map["unmapped"], 0);
+        if map["unmapped_after_failure"] != 0 {
+            assert!(
+                crate::common::build_bundle(&c)["storage/plan.md"].contains("CRUSH can miss"),
+                "{map}"
+            );
+        }
     }
 }
 

@@ -84,7 +84,10 @@ fn settings_of_the_creation_are_refused() {
 
 #[test]
 fn a_host_that_only_leaves_ceph_loses_its_osds() {
-    let old = locked(&case("mount", &[("r[3]", "r[4]")]));
+    let old = locked(&case(
+        "mount",
+        &[("r[3]", "r[4]"), ("pool services", "pool disks { hosts = r.s }\npool services")],
+    ));
     let new = with_edits(&old, &[("hosts = r.s, disks", "hosts = r[0..3].s, disks")]);
     assert_steps(&compared(&old, &new), &["evacuate r-3-s-0", "ceph-purge-disks r-3-s-0"]);
 }
