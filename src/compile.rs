@@ -226,11 +226,7 @@ pub(crate) fn run(
     if planned.topology.fabrics.iter().any(|fabric| fabric.fault.is_some()) {
         found.diagnostics.retain(|diagnostic| diagnostic.code != "AIC0122");
     }
-    // As an error, it would have ended the evaluation even for projects that may still build.
-    for unknown in found.diagnostics.iter_mut().filter(|own| own.code == lang::codes::UNKNOWN_VALUE)
-    {
-        unknown.severity = Severity::Error;
-    }
+    rate_unknown_values(&planned.design, &mut found.diagnostics);
     found.extend(report.diagnostics);
     finished.counters.links = planned.topology.links.len();
     finished.counters.rules = rules;
@@ -238,6 +234,24 @@ pub(crate) fn run(
     compilation.entries = entries;
     compilation.select(Stage::Design, found, request.levels);
     (compilation, deferred_drop)
+}
+
+/// An error of the evaluation would stop every project. So an unknown value becomes one only here,
+/// where older projects can keep building unless the API server rejects the result.
+fn rate_unknown_values(design: &Design, diagnostics: &mut [Diagnostic]) {
+    for unknown in diagnostics.iter_mut().filter(|own| own.code == lang::codes::UNKNOWN_VALUE) {
+        unknown.severity = Severity::Error;
+
+        let images = design
+            .workloads
+            .iter()
+            .filter(|own| own.image.is_empty())
+            .map(|own| own.at.set("image"));
+        let sizes = design.volumes.iter().map(|own| own.at.set("size"));
+        if images.chain(sizes).flatten().any(|field| unknown.points_into(field)) {
+            unknown.since = None;
+        }
+    }
 }
 
 struct Evaluated<'a> {

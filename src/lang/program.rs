@@ -16,16 +16,18 @@ impl Lang<'_> {
             self.visit_module(1, &mut visited);
         }
         let mut next = 0;
+        let mut products = Vec::new();
         for binding in visited.into_iter().flat_map(|module| self.all_bindings(module)) {
             match binding.declaration() {
                 Some(product) if product.is_product() => {
-                    self.product_of(product);
+                    products.extend(self.product_of(product).product());
                 }
                 Some(declaration) => self.number_elements(declaration, &mut next),
                 None => {}
             }
         }
         self.check_clusters();
+        products.iter().for_each(|product| self.find_unknown_fields(&product.node));
     }
 
     /// Appends a module to `visited` after its imports.

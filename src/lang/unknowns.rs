@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::object::Object;
-use super::value::{Env, Value};
-use super::{Lang, ObjectId, fault};
+use super::value::{Env, Node, SlotSource, Value};
+use super::{Lang, ObjectId, codes, fault};
 use crate::base::Span;
 use crate::schema::Type;
 use crate::syntax::ast::Expr;
@@ -85,6 +85,26 @@ impl Lang<'_> {
             self.error(fault::unknown_value(at, missing.get(start).map(String::as_str)));
         }
         value
+    }
+
+    /// The fields of a product are evaluated only when something reads them, and other mistakes in
+    /// them are reported only then.
+    pub(super) fn find_unknown_fields(&self, node: &Node) {
+        for slot in node.fields.values().filter(|slot| !self.is_library_source(slot.span)) {
+            let SlotSource::Expression(expr, env) = &slot.source else { continue };
+            if slot.lazy.value.borrow().is_some() {
+                continue;
+            }
+
+            let (before, names) = (self.report.take(), self.unknown.take());
+            self.eval_written(expr, env, &slot.field.ty);
+
+            self.unknown.replace(names);
+            let mut found = self.report.replace(before).diagnostics;
+            found.retain(|own| own.code == codes::UNKNOWN_VALUE || !own.points_into(slot.span));
+            self.errors(found);
+        }
+        node.groups.iter().for_each(|(_, group)| self.find_unknown_fields(group));
     }
 
     fn is_library_source(&self, at: Span) -> bool {

@@ -160,7 +160,10 @@ impl PlanAttributes {
 
     fn training(&self, workload: &Workload, name: &str) -> Option<Attribute> {
         let step = Step::new(&self.design, &self.topology, workload);
-        if name.ends_with('?') {
+        if matches!(
+            name,
+            "step_time?" | "tokens_per_second?" | "tokens_per_day?" | "state_per_gpu?"
+        ) {
             let missing = match (workload.model(), step) {
                 (None, _) => "the `model`",
                 (_, None) => "the BF16 rate of the GPUs",

@@ -1,6 +1,6 @@
 //! The values of unset fields, for expressions that read them.
 
-use crate::base::Id;
+use crate::base::{Dimension, Id, Quantity};
 use crate::design::{Addon, Design, Gateway, Storage, Workload};
 use crate::lang::unknowns::DerivedDefaults;
 use crate::lang::{Lang, Value};
@@ -75,6 +75,9 @@ fn of_workload(workload: &Workload, field: &str) -> Option<Value> {
         "gpus" => Some(Value::Int(workload.gpus)),
         "rdma" => Some(Value::Bool(workload.rdma)),
         "shm" => workload.shm.map(Value::Quantity),
+        "grace" if workload.checkpoint().is_none() => {
+            Some(Value::Quantity(Quantity::new(30.into(), Dimension::Time)))
+        }
         "startup" => workload.startup.map(Value::Quantity),
         "image" if !workload.image.is_empty() => text(&workload.image),
         "working_dir" if !workload.files.is_empty() => text("/project"),

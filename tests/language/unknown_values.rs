@@ -71,7 +71,7 @@ fn an_unknown_value_is_reported_in_every_construct() {
         r#"workload web : service { ..small, args = ["--login", "--nas={nas.address}"] }"#,
         r#"workload web : service { ..small, env { "NAS" = "{nas.address}" } }"#,
         r#"workload web : service { ..small, if db.user == 0 { user = 1 } }"#,
-        r#"workload web : service { ..small, user = if db.user == 0 { 1 } else { 2 } }"#,
+        r#"workload web : service { ..small, user = if db.user == 0 then 1 else 2 }"#,
         r#"workload "web-{db.user}" : service { ..small }"#,
         r#"for n in 0..db.user { workload "web-{n}" : service { ..small } }"#,
         r#"addon cilium { values { a { b = [1, db.user] } } }"#,
