@@ -52,6 +52,7 @@ fn main() {
     }
 
     sizing_and_queues();
+    errors();
     for hosts in if sizes.is_empty() { vec![32, 1000, 12_500, 125_000] } else { sizes } {
         let root = tempfile::tempdir().expect("failed to create a temporary directory");
         println!("\n{hosts} hosts");
@@ -80,8 +81,8 @@ fn run(dir: &Path, line: &str) -> f64 {
 
 fn assert_expected(dir: &Path, line: &str, status: ExitStatus) {
     // The design has single points of failure, and new addresses can block connections.
-    let is_expected =
-        (line.ends_with("--failures") || line.ends_with("drain")) && status.code() == Some(1);
+    let is_expected = ["--failures", "drain", "wrong.aic"].iter().any(|end| line.ends_with(end))
+        && status.code() == Some(1);
     assert!(status.success() || is_expected, "`{line}` failed in {}", dir.display());
 }
 
@@ -191,6 +192,34 @@ fn sizing_and_queues() {
         "{many:9.1} ms  diff with 1,000 queues\n{:9.2} ×   1,000 queues / 100 queues",
         many / few
     );
+}
+
+/// Errors must not make a check much slower, although their suggested edits are compiled.
+fn errors() {
+    let root = tempfile::tempdir().expect("failed to create a temporary directory");
+    let template = include_str!("../examples/production/cluster.aic")
+        .replace(": training {", ": training { queue = research");
+
+    for queues in [0, 100, 2000] {
+        let [right, wrong] = [("right", 8), ("wrong", 7)].map(|(name, cpus)| {
+            let mut text = template.clone();
+            for n in 0..queues {
+                text += &format!("queue q{n} {{ pool = services }}\n");
+            }
+            for n in 0..24 {
+                text += &format!(
+                    "workload w{n} : batch {{ queue = research, image = \
+                    \"a:1\", gpus = 1, memory = 8GiB, cpu = {cpus} }}\n"
+                );
+            }
+            write(&root.path().join(format!("{name}.aic")), &text);
+            median_of_runs(root.path(), &format!("aic check {name}.aic"))
+        });
+        println!(
+            "{wrong:9.1} ms {:5.2} × corrected  check with 24 errors and {queues} queues",
+            wrong / right
+        );
+    }
 }
 
 fn memory(root: &Path, hosts: usize) {

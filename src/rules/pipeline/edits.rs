@@ -100,9 +100,7 @@ impl<'a> Parsed<'a> {
 
         let Some(text) = self.edited(part, &edits) else { return false };
         let (_, errors) = syntax::parse(self.file, &text);
-        errors.is_empty()
-            || errors.len() < self.errors
-            || errors.len() == self.errors && !has_error_on_line(&text, &errors, changed.start)
+        errors.len() <= self.errors && !has_error_before(&text, &errors, changed.start)
     }
 
     /// `None` if the edits overlap.
@@ -116,9 +114,9 @@ impl<'a> Parsed<'a> {
     }
 }
 
-fn has_error_on_line(text: &str, errors: &[Diagnostic], offset: u32) -> bool {
-    errors.iter().filter_map(Diagnostic::span).any(|at| {
-        let between = at.start.min(offset) as usize..at.start.max(offset) as usize;
-        text.get(between).is_some_and(|between| !between.contains('\n'))
+/// Whether the line of `offset` has an error up to there. A later one has its own fix.
+fn has_error_before(text: &str, errors: &[Diagnostic], offset: u32) -> bool {
+    errors.iter().flat_map(|error| error.span()).any(|at| {
+        text.get(at.start as usize..offset as usize).is_some_and(|between| !between.contains('\n'))
     })
 }
