@@ -74,6 +74,9 @@ fn known_objects(c: &Compilation, artifacts: &Artifacts) -> KnownObjects {
     for document in artifacts.files.values().flat_map(super::crds::documents) {
         known.extend(bundle_object_key(&document.value));
     }
+    for backend in c.design.addon_backends() {
+        known.insert(Key::new("Service", Some(&backend.namespace), &backend.name));
+    }
     for (kind, name) in crate::lower::existing::objects(c) {
         known.insert(match name.split_once('/') {
             Some((namespace, name)) => Key::new(kind, Some(namespace), name),

@@ -296,7 +296,7 @@ impl<'l> Builder<'_, 'l> {
         {
             design.holder = Some(self.holder(&design, crate::design::GENERATED));
         }
-        if design.workloads.iter().any(model::may_serve) {
+        if !design.patches.is_empty() || design.workloads.iter().any(model::may_serve) {
             design.models = self.language_models();
         }
         let names_volume =

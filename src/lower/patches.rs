@@ -188,7 +188,7 @@ fn no_match(patch: &Patch, names: &[String]) -> Diagnostic {
     )
     .at(patch.at.field("target"), "matches nothing")
     .help(help)
-    .fix(near.and(patch.at.set("target")), format!("{:?}", near.unwrap_or_default()))
+    .fix(near.and(patch.at.set("target=")), format!("{:?}", near.unwrap_or_default()))
 }
 
 /// The names by which a target can select a document.

@@ -89,7 +89,8 @@ kinds! {
         "scheduling.volcano.sh",
         "scheduling.x-k8s.io"
     ];
-    PY_TORCH_JOB = "PyTorchJob" in ["kubeflow.org"];
+    PRIORITY_CLASS = "PriorityClass" in ["scheduling.k8s.io"];
+PY_TORCH_JOB = "PyTorchJob" in ["kubeflow.org"];
     QUEUE = "Queue" in ["scheduling.run.ai", "scheduling.volcano.sh"];
     RAY_CLUSTER = "RayCluster" in ["ray.io"];
     RAY_JOB = "RayJob" in ["ray.io"];
@@ -125,7 +126,9 @@ pub(crate) fn is_namesake(object: &impl Tree) -> bool {
     let (group, kind) = (group_of(object.string_of("apiVersion")), object.string_of("kind"));
     let is_controller =
         crate::design::Controller::ALL.iter().any(|own| (own.group(), own.kind()) == (group, kind));
-    !is_controller && ALL.iter().any(|known| known.kind == kind && !known.groups.contains(&group))
+    !is_controller
+        && object.field("apiVersion").is_some()
+        && ALL.iter().any(|known| known.kind == kind && !known.groups.contains(&group))
 }
 
 /// Without a schema, the name of the kind decides.

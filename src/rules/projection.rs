@@ -195,11 +195,23 @@ fn volume(design: &Design, object: &Object, claim: &Node) -> Option<Volume> {
     let access = access(claim)?;
     let is_spread = design.storages[storage].is_of_one_host();
     let replicas = object.pods.first().filter(|_| !is_spread).map_or(1, |pods| pods.count.max(1));
+    let mut size = claimed_size(claim, replicas)?;
+
+    // The declared volume is already checked, so only what a patch changes is new.
+    let declared = declared_volume(design, &object.name);
+    let patched = declared.filter(|own| {
+        object.root.span.file == crate::design::GENERATED.file
+            && (own.storage != storage || own.access != access || own.size.whole() < size.whole())
+    });
+    if let Some(own) = patched.filter(|own| own.storage == storage) {
+        size = Quantity::bytes((size.whole() - own.size.whole()).max(0));
+    }
+
     Some(Volume {
         storage,
         part,
         access,
-        size: claimed_size(claim, replicas)?,
+        size,
         per_host: false,
         filled_from: None,
         holds: None,
@@ -208,7 +220,7 @@ fn volume(design: &Design, object: &Object, claim: &Node) -> Option<Volume> {
         name: object.name.clone(),
         sound: design.storages[storage].sound
             && requests_new_filesystem(claim)
-            && !declares_volume(design, &object.name),
+            && (declared.is_none() || patched.is_some()),
         at: claim_origin(object, claim),
     })
 }
@@ -228,9 +240,9 @@ fn requests_new_filesystem(claim: &Node) -> bool {
     claim.str("volumeMode") != "Block" && !claim.has("volumeName")
 }
 
-fn declares_volume(design: &Design, name: &str) -> bool {
+fn declared_volume<'a>(design: &'a Design, name: &str) -> Option<&'a Volume> {
     let mut declared = design.volumes.iter().take_while(|volume| !volume.at.source.is_empty());
-    declared.any(|volume| volume.name == name)
+    declared.find(|volume| volume.name == name)
 }
 
 fn claim_origin(object: &Object, claim: &Node) -> Origin {

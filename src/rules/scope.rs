@@ -30,6 +30,8 @@ pub(crate) enum OnManifests {
     Projected,
     /// The rule compares the user's objects with the bundle, so it skips generated objects.
     OnlyWritten,
+    /// The rule reports an object that takes what the bundle uses, so it skips the bundle's files.
+    Competes,
     /// The rule also runs without a design.
     Standalone,
     /// The API server rejects the object, so rules newer than 0.1.0 skip it.

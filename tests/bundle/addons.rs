@@ -63,7 +63,7 @@ fn bad_input_gives_one_error_and_no_bundle() {
         ("addon traefik { version = \"1\" }", "only its values"),
         ("patch p { target = \"Deployment/notebok\", merge {} }", "`Deployment/notebook`"),
         ("patch p { target = \"Service/*\" }", "exactly one"),
-        ("patch p { target = \"Service/*\", merge { spec { ports = 1 } } }", "/spec/ports"),
+        ("patch p { target = \"Service/*\", merge { spec { ports = 1 } } }", "spec.ports"),
         ("patch p { target = \"Service/*\", json = [{ op = \"remove\", path = \"/x\" }] }", "/x"),
     ] {
         let project = lab(declaration);

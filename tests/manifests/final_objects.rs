@@ -20,9 +20,7 @@ network lan { cidr = 192.168.1.0/24 }
 control_plane { hosts = head }
 pool gpus { hosts = node }
 "#;
-const WEB: &str = r#"workload web : service { image = \
-    "example.com/a:1", cpu = 2, memory = 4GiB, gpus = 1 }
-"#;
+const WEB: &str = "workload web : service { image = \"a:1\", cpu = 2, memory = 4GiB, gpus = 1 }\n";
 const PATCH: &str = "patch change { target = \"Deployment/web\", file = \"own.yaml\" }\n";
 const INCLUDE: &str = "workload own : manifest { file = \"own.yaml\" }\n";
 
@@ -92,7 +90,14 @@ fn a_pod_gets_the_same_rules_from_every_origin() {
         (codes, pod.clone())
     });
 
-    let different = verdicts.iter().filter(|([a, b, c], _)| a != b || b != c);
+    let different = verdicts.iter().filter(|([patch, included, file], _)| {
+        // An error in the design ends the check before the rules that need the bundle.
+        let is_later =
+            |code: &String| aic::rules::find(code.trim_matches('"')).unwrap().is_of_bundle();
+        let is_cut_short =
+            !included.is_empty() && included.symmetric_difference(file).all(is_later);
+        patch != file || included != file && !is_cut_short
+    });
     let different = Vec::from_iter(different.map(|(codes, pod)| format!("{codes:?}: {pod}")));
     assert!(different.is_empty(), "of {}:\n{}", verdicts.len(), different.join("\n"));
     assert!(verdicts.iter().any(|(codes, _)| !codes[0].is_empty()));
@@ -149,15 +154,31 @@ fn generated_objects_pass_the_manifest_rules() {
 #[test]
 fn a_finding_is_a_warning_at_the_patch_that_caused_it() {
     let harmless =
-        "patch label { target = \"Deployment/web\", merge { spec { minReadySeconds = 5 } } }\n";
+        "patch label { target = \"Deployment/web\", merge { spec { paused = false } } }\n";
     let patch = json!({ "spec": { "template": { "spec": { "hostIPC": true } } } });
 
     let c = checked(&design(&[WEB, PATCH, harmless], &patch));
     assert_findings(&reported(&c), &["AIC1628 cluster.aic:10"]);
     assert!(!c.has_errors());
 
+    assert_findings(&reported(&checked(&patched(json!({ "priority": 85 })))), &["AIC1622"]);
+
     let allowed = checked(&design(&[WEB, "@allow(AIC1628, \"exempt\")\n", PATCH], &patch));
     assert_findings(&reported(&allowed), &[]);
+}
+
+#[test]
+fn the_design_rules_read_patched_models_and_claims() {
+    let command = ["vllm", "serve", "meta-llama/Llama-3.1-70B-Instruct"];
+    let server = patched(json!({ "containers": [{ "name": "web", "command": command }] }));
+    assert!(reported(&checked(&server)).concat().contains("AIC1023"));
+
+    let volume = "storage disk : local_path\nvolume data { storage = disk, size = 1GB, \
+        access = read_write_once, namespaces = [\"web\"] }\n";
+    let patch = PATCH.replace("Deployment/web", "PersistentVolumeClaim/data");
+    let shared =
+        design(&[WEB, volume, &patch], &json!({ "spec": { "accessModes": ["ReadWriteMany"] } }));
+    assert_findings(&reported(&checked(&shared)), &["AIC1201"]);
 }
 
 #[test]
@@ -178,13 +199,24 @@ fn the_users_objects_meet_the_generated_ones() {
 
 #[test]
 fn patched_pods_are_placed() {
-    for (replicas, status) in [(4, 0), (5, 1)] {
-        let files = design(&[WEB, PATCH], &json!({ "spec": { "replicas": replicas } }));
-        assert_eq!(reported(&checked(&files)).len(), status);
+    let more = design(&[WEB, PATCH], &json!({ "spec": { "replicas": 3 } }));
+    assert_findings(&reported(&checked(&more)), &["ResourceQuota `gpus` allows at most 2"]);
+
+    let web = WEB.replace("gpus = 1", "gpus = 1, replicas = 3");
+    for (memory, status) in [("100Gi", 0), ("400Gi", 1)] {
+        let amount = json!({ "memory": memory });
+        let container =
+            json!({ "name": "web", "resources": { "limits": amount, "requests": amount } });
+        let files = with_file(
+            &patched(json!({ "containers": [container] })),
+            "cluster.aic",
+            format!("{CLUSTER}{web}{PATCH}"),
+        );
+        assert_eq!(reported(&checked(&files)).concat().contains("AIC1010"), status == 1);
 
         let dir = directory(&[]);
         write_files(dir.path(), &files);
-        assert_eq!(aic(dir.path(), &["capacity"]).0, status as i32);
+        assert_eq!(aic(dir.path(), &["capacity"]).0, status);
     }
 }
 

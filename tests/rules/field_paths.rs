@@ -35,9 +35,17 @@ fn paths_without_a_schema() {
     let calls = r"\.(?:get_path|all|has|str|has_value|is_on|int|amount|named|span_at)\(\s*";
     let pattern =
         regex::Regex::new(&format!(r#"(?:{calls}|parts: )"([\w.*]+)"|"(spec\.[\w.*]+)""#)).unwrap();
-    let sources = ["src/rules", "src/check", "src/manifests", "src/nodes"]
-        .map(crate::repository::tidy::sources)
-        .concat();
+    let sources = [
+        "src/rules",
+        "src/check",
+        "src/bundle_rules",
+        "src/pending",
+        "src/simulate",
+        "src/manifests",
+        "src/nodes",
+    ]
+    .map(crate::repository::tidy::sources)
+    .concat();
     let matches = sources.iter().flat_map(|(_, text)| pattern.captures_iter(text));
     let paths: BTreeSet<&str> = matches.map(|found| found.extract::<1>().1[0]).collect();
     assert!(paths.len() > 300, "only {} paths were found", paths.len());

@@ -82,7 +82,7 @@ host {name}[3] : workstation {{ /*control*/ }}
 host pve[3] : server_4u {{ memory = 1TiB }}
 fabric lan : ethernet {{ existing = true }}
 network lan {{ cidr = 10.{hosts}.0.0/24 }}
-control_plane {{ hosts = {name}, endpoint = \"api.example.com\" }}
+control_plane {{ hosts = {name}, endpoint = \"api.example.com\", vip = external }}
 pool cards {{ hosts = node }}
 queue team {{ gpus = {} }}
 storage nas : nfs {{ server = \"10.0.0.9:/x\", capacity = 10TiB }}

@@ -10,7 +10,7 @@ use std::mem::{replace, take};
 use std::sync::Arc;
 
 use crate::Compilation;
-use crate::base::{Diagnostic, Report, Severity, Span};
+use crate::base::{Diagnostic, Report, Span};
 use crate::design::GENERATED;
 use crate::lower::Artifacts;
 use crate::lower::object::Document;
@@ -85,9 +85,9 @@ fn judge(c: &mut Compilation, bundle: &Artifacts, generated: &Manifest) -> Vec<D
 }
 
 fn is_about_objects(c: &Compilation, diagnostic: &Diagnostic) -> bool {
-    // Unless a patch changes pods, they have already been placed.
+    // Without a patch, the capacity has already been checked with all pods and volumes.
     if has(diagnostic, SharedCapacity) {
-        return !c.nodes.patches.is_empty();
+        return !c.design.patches.is_empty();
     }
 
     let is_in_object = |at: Span| {
@@ -110,7 +110,7 @@ impl Origins<'_> {
     fn attribute(&self, mut diagnostic: Diagnostic) -> Diagnostic {
         diagnostic.fixes.clear();
         if !has(&diagnostic, Rejection) || has(&diagnostic, Pending) {
-            diagnostic.severity = diagnostic.severity.min(Severity::Warning);
+            diagnostic.since = Some("0.6.0");
         }
 
         for label in take(&mut diagnostic.labels) {

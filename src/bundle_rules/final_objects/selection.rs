@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::Compilation;
-use crate::base::{Diagnostic, Span};
+use crate::base::{Diagnostic, Severity, Span};
 use crate::lower::Artifacts;
 use crate::lower::object::Document;
 use crate::lower::patches::{Change, is_applied};
@@ -63,10 +63,10 @@ impl<'a> Selection<'a> {
             changes.iter().rev().map(|change| (Identity::of(&change.before), &change.before)),
         );
         let mut namespaces = BTreeSet::from_iter(originals.keys().map(|own| own.namespace));
-        let of_workloads =
-            BTreeSet::from_iter(c.design.workloads.iter().map(|own| &*own.namespace));
+        let mut tenants = BTreeSet::from_iter(c.design.workloads.iter().map(|own| &*own.namespace));
+        tenants.extend(c.design.queues.iter().map(|own| &*own.namespace));
         if namespaces.remove("") {
-            namespaces.extend(&of_workloads);
+            namespaces.extend(&tenants);
         }
 
         for manifest in &c.manifests {
@@ -74,7 +74,7 @@ impl<'a> Selection<'a> {
                 let identity = Identity::of_object(object);
                 let home =
                     if object.is(kinds::NAMESPACE) { identity.name } else { identity.namespace };
-                namespaces.extend(of_workloads.get(home));
+                namespaces.extend(tenants.get(home));
 
                 // A file of the command line can be a new version of a generated object.
                 originals.remove(&identity);
@@ -89,7 +89,13 @@ impl<'a> Selection<'a> {
             }
         }
 
-        applied.retain(|own, _| namespaces.contains(own.namespace) || originals.contains_key(own));
+        let is_read_by_pods =
+            |own: &Identity| own.kind == kinds::PRIORITY_CLASS.kind && !namespaces.is_empty();
+        applied.retain(|own, _| {
+            namespaces.contains(own.namespace)
+                || is_read_by_pods(own)
+                || originals.contains_key(own)
+        });
         let mut declared = applied.clone();
         declared.extend(originals);
         Self {
@@ -101,9 +107,12 @@ impl<'a> Selection<'a> {
 }
 
 fn duplicate(Identity { kind, name, .. }: Identity, again: Span, generated: Span) -> Diagnostic {
+    // Manifests commonly bring their Namespace, which is applied after the generated one.
+    let severity = if kind == "Namespace" { Severity::Advice } else { Severity::Warning };
     Diagnostic::warning("AIC1618", format!("{kind} `{name}` is defined twice"))
+        .with_severity(severity)
         .at(again, "defined again here")
         .at(generated, "generated for this declaration")
-        .why("one object overwrites the other, and Kustomize rejects duplicates")
-        .help("use another name, or change the generated object with a `patch`")
+        .why("one object overwrites the otherat every apply")
+        .help("remove or rename one of them; a `patch` can change the generated object")
 }

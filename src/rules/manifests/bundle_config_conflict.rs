@@ -13,7 +13,7 @@ pub static RULE: Rule = Rule {
     since: "0.2.0",
     check: Plain(check),
     in_design: Unwritable("cluster_policy"),
-    on_manifests: &[OnlyWritten],
+    on_manifests: &[OnlyWritten, Competes],
     ..rule!("bundle-config-conflict")
 };
 

@@ -12,7 +12,7 @@ use crate::manifests::yaml::Node;
 use crate::manifests::{Object, Pods};
 use crate::rules::checks::named_checks;
 use crate::rules::manifest_query::ManifestPods;
-use crate::rules::{Check::Plain, Context, Coverage::*, Rule, addresses};
+use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, addresses};
 
 pub static RULE: Rule = Rule {
     code: "AIC1625",
@@ -23,6 +23,7 @@ pub static RULE: Rule = Rule {
     check: Plain(check),
     checks: CHECKS,
     in_design: By(&addresses::address_conflict::RULE),
+    on_manifests: &[Competes],
     ..rule!("manifest-network-conflict")
 };
 

@@ -29,7 +29,7 @@ named_checks! {
     UNHANDLED_SCHEDULING_GATE = "unhandled-scheduling-gate",
         "no controller removes a scheduling gate";
     PRIORITY_WITHOUT_CLASS = "priority-without-class",
-        "pod sets priority without priorityClassName";
+        "pod sets a priority that its priorityClassName does not give it";
     MISSING_RUNTIME_HANDLER = "missing-runtime-handler",
         "pod can run on nodes without its runtime handler";
     HOST_NETWORK_DNS = "host-network-dns",
@@ -44,7 +44,10 @@ fn check(cx: &Context, report: &mut Report) {
         cx.manifest_pods().for_each(|group| report_all(report, check_pods(cx, &group)));
     }
     for group in cx.manifest_pods() {
-        report_all(report, [check_priority(&group), check_dns_policy(cx, &group)]);
+        report_all(
+            report,
+            [check_priority(&group), check_class_value(cx, &group), check_dns_policy(cx, &group)],
+        );
     }
     for quota in cx.of_kind(&[kinds::RESOURCE_QUOTA]) {
         report.extend(cx.manifest_pods().filter_map(|group| check_quota(cx, quota, &group)));
@@ -197,6 +200,24 @@ fn check_priority(group: &ManifestPods) -> Option<Diagnostic> {
             )
             .why("the admission controller rejects the pods")
             .help("replace `priority` with `priorityClassName`"),
+    )
+}
+
+fn check_class_value(cx: &Context, group: &ManifestPods) -> Option<Diagnostic> {
+    let spec = group.spec();
+    let own = spec.int("priority")?;
+    let class =
+        cx.resolve_ref(group.object, kinds::PRIORITY_CLASS, spec.str("priorityClassName"))?;
+    let value = class.root.int("value").filter(|value| *value != own)?;
+
+    let message =
+        format!("{} sets `priority: {own}`, but {class} has the value {value}", group.object);
+    let found = PRIORITY_WITHOUT_CLASS.diagnostic(spec.span_at("priority"), message);
+    Some(
+        found
+            .since("0.6.0")
+            .why("the admission controller rejects the pods")
+            .help("remove `priority`"),
     )
 }
 

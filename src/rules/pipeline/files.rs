@@ -4,15 +4,19 @@
 use super::placeholders::Placeholders;
 use super::{Stage, rendered};
 use crate::base::{Diagnostic, FileId, Severity, SourceMap};
-use crate::manifests::Manifest;
+use crate::design::Design;
 use crate::manifests::files::Survey;
-use crate::rules::OnManifests::{Conflict, SharedCapacity};
+use crate::manifests::{Manifest, kinds};
+use crate::nodes::Nodes;
+use crate::rules::OnManifests::{Competes, Conflict, SharedCapacity};
 use crate::rules::{Context, has};
 
 pub(super) struct Files<'a> {
     pub manifest: &'a Manifest,
     pub survey: &'a Survey,
     pub sources: &'a SourceMap,
+    design: &'a Design,
+    nodes: &'a Nodes,
     /// The source of the workload that holds the files. The user has not written it.
     undeclared: FileId,
     spans_directories: bool,
@@ -28,6 +32,8 @@ impl<'a> Files<'a> {
             manifest,
             survey,
             sources,
+            design: cx.design,
+            nodes: cx.nodes,
             undeclared,
             spans_directories: survey.spans_directories(),
         })
@@ -59,6 +65,10 @@ impl<'a> Files<'a> {
             return d.severity == Severity::Error && is_general;
         }
 
+        if has(d, Competes) && self.is_in_bundle(d) {
+            return false;
+        }
+
         // A file that the design includes is applied as it is.
         let mut files = d.labels.iter().filter_map(|label| self.survey.files.get(&label.span.file));
         if files.all(|file| file.is_included) {
@@ -70,6 +80,24 @@ impl<'a> Files<'a> {
             return false;
         }
         self.is_real_conflict(d) && !placeholders.explain(self, d)
+    }
+
+    fn is_in_bundle(&self, diagnostic: &Diagnostic) -> bool {
+        let Some(object) = diagnostic.span().and_then(|at| self.manifest.object_at(at)) else {
+            return false;
+        };
+        let has_label = |key: &str, value: &str| {
+            object.root.label(key).is_some_and(|own| own.as_str() == value)
+        };
+        if !object.is(kinds::NODE) {
+            return has_label("app.kubernetes.io/managed-by", "aic");
+        }
+
+        // The bundle does not own a Node, and sets only its planned labels.
+        let host = self.design.hosts.position(|host| host.name == object.name);
+        host.is_some_and(|id| {
+            self.nodes.labels[id].iter().all(|(key, value)| has_label(key, value))
+        })
     }
 
     /// Two definitions of one name, port or path conflict only if they are applied together. That

@@ -195,9 +195,11 @@ impl<T> Unsupported<T> {
     fn diagnostic(&self, cluster: &Cluster, subject: &str, at: &Origin) -> Diagnostic {
         let (field, scheduler) = (self.field, cluster.scheduler);
         let help = match scheduler {
-            Kueue if field == "priority" => "use Kubernetes 1.36, or tell users to set the label \
+            Kueue if field == "priority" && at.source.starts_with("queue.") => {
+                "use Kubernetes 1.36, or tell users to set the label \
                 kueue.x-k8s.io/priority-class"
-                .to_owned(),
+                    .to_owned()
+            }
             Kueue => format!("set `queue`, or remove `{field}`"),
             _ => {
                 format!("give the cluster `scheduler = kueue` and use a queue, or change `{field}`")

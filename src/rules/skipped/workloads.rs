@@ -2,6 +2,7 @@
 
 use super::List;
 use crate::design::{Existing, GpuVendor};
+use crate::manifests::kinds;
 use crate::nodes::admission::certainly_selects;
 use crate::rules::Context;
 use crate::rules::gpus::cuda_version::names_toolkit;
@@ -59,6 +60,14 @@ fn add_training(cx: &Context, list: &mut List) {
 fn add_objects(cx: &Context, list: &mut List) {
     for object in cx.objects().filter(|object| !object.is_read()) {
         list.add("AIC1602", &object.to_string(), "its CRD is unknown; pass it with `--schemas`");
+    }
+
+    for object in cx.of_kind(&[kinds::RESOURCE_QUOTA, kinds::LIMIT_RANGE]) {
+        list.add(
+            "AIC1622",
+            &object.to_string(),
+            "its amounts of CPU and memory are not compared with the pods",
+        );
     }
 
     let is_existing = cx.design.cluster.has(Existing::Kubernetes);

@@ -146,6 +146,30 @@ fn check_manifest(cx: &Context, groups: &[ManifestPods]) -> Option<Diagnostic> {
         false => gpus(group.shape),
     };
     never_admitted(group.count_span(), &group.object.to_string(), needed, (&queue, max))
+        .or_else(|| check_replicas(cx, group, &queue, max))
+}
+
+/// The pods of a server never end, so those beyond a ResourceQuota are never created.
+fn check_replicas(
+    cx: &Context,
+    group: &ManifestPods,
+    quota: &str,
+    max: i128,
+) -> Option<Diagnostic> {
+    let is_queued = group.queue(cx).is_some() || group.object.queue().is_some();
+    if is_queued || group.pods.end() || group.gpus() <= max {
+        return None;
+    }
+
+    let message = format!(
+        "the replicas of {} need {} GPUs, but {quota} allows at most {max}",
+        group.object,
+        group.gpus()
+    );
+    Some(
+        RULE.diagnostic_since("0.6.0", group.count_span(), message)
+            .help("reduce the pod count, or increase the quota"),
+    )
 }
 
 fn is_gang_admitted(cx: &Context, group: &ManifestPods) -> bool {

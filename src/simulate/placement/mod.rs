@@ -65,6 +65,12 @@ impl Scarcity {
         {
             return text;
         }
+        let mut patched =
+            nodes.applied_patches.iter().map(|own| &nodes.pods[own.workload][own.index]);
+        if let Some(shape) = patched.find(|shape| shape.count > 0 && shape.candidates.is_empty()) {
+            return format!("no node can run a patched pod of `{}`", shape.name);
+        }
+
         let Some((name, hosts, missing)) = &self.resource else {
             return "total capacity is sufficient, but it is too fragmented to fit \
                 every pod or gang"

@@ -81,11 +81,18 @@ fn queued_gpus(input: &Input, namespace: &str, name: &str) -> i128 {
 /// The GPUs requested by workloads without a queue, including one extra pod for each.
 fn unqueued_gpus(input: &Input, namespace: &str, name: &str) -> i128 {
     let workloads = input.design().workloads.iter().zip(&input.compilation.nodes.pods);
-    workloads
-        .filter(|(w, _)| w.namespace == namespace && w.queue.is_none())
-        .flat_map(|(_, shapes)| shapes)
-        .map(|s| s.requests.get(name).map_or(0, |a| a * (s.count as i128 + 1)))
-        .sum()
+
+    let mut total = 0;
+    for (workload, shapes) in workloads.filter(|(workload, _)| workload.queue.is_none()) {
+        for shape in shapes {
+            // An object of a manifest can name another namespace than its workload.
+            if workload.namespace == namespace || shape.namespace.as_deref() == Some(namespace) {
+                total +=
+                    shape.requests.get(name).map_or(0, |gpus| gpus * (shape.count as i128 + 1));
+            }
+        }
+    }
+    total
 }
 
 /// The storage that the namespace requests from each Ceph StorageClass.

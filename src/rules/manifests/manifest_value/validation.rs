@@ -37,11 +37,28 @@ pub const TERMS: &[Constraint] = &[
         kinds: PODS,
         parts: "spec.securityContext.*",
         field: "type",
-        is_violated: |profile, _| {
-            profile.str("type") == "Localhost" && profile.str("localhostProfile").trim().is_empty()
-        },
+        is_violated: lacks_profile,
         message: "uses a `Localhost` security profile but does not name the profile",
         help: "set `localhostProfile`",
+    },
+    Constraint {
+        kinds: PODS,
+        parts: "spec.*.*.securityContext.*",
+        field: "type",
+        is_violated: lacks_profile,
+        message: "has a container with a `Localhost` security profile that it does not name",
+        help: "set `localhostProfile`",
+    },
+    Constraint {
+        kinds: PODS,
+        parts: "spec",
+        field: "hostname",
+        is_violated: |spec, _| {
+            let names = [spec.str("hostname"), spec.str("subdomain")];
+            names.iter().any(|name| !name.is_empty() && !Grammar::Label.holds(name))
+        },
+        message: "has a `hostname` or `subdomain` that is not a DNS label",
+        help: "use only a–z, 0–9 and `-` in the name",
     },
     Constraint {
         kinds: &[kinds::STATEFUL_SET],
@@ -646,6 +663,10 @@ pub const UNLESS_KUSTOMIZED: &[Constraint] = &[Constraint {
     message: "does not set the namespace of ServiceAccount `{}`",
     help: "set `namespace` on the subject",
 }];
+
+fn lacks_profile(profile: &Node, _pod: &Node) -> bool {
+    profile.str("type") == "Localhost" && profile.str("localhostProfile").trim().is_empty()
+}
 
 fn has_any(node: &Node, paths: &str) -> bool {
     paths.split(' ').any(|path| node.has(path))
