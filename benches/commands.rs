@@ -202,7 +202,8 @@ fn errors() {
 
     for queues in [0, 100, 2000] {
         let [right, wrong] = [("right", 8), ("wrong", 7)].map(|(name, cpus)| {
-            let mut text = template.clone();
+            let mut text = template
+                .replace("cache_images = true", "cpu { manager = static, full_cores = true }");
             for n in 0..queues {
                 text += &format!("queue q{n} {{ pool = services }}\n");
             }

@@ -64,8 +64,10 @@ impl Rollout<'_> {
         let rebuilt = select(changes.to_vec(), |own| {
             own.group == "ceph.rook.io" && own.impact == Impact::Rebuild
         });
+        let moves_data = !actions.is_empty() || !rebuilt.is_empty();
+
         // Placement groups stay degraded while a host is off.
-        if !self.has_maintenance() && !(actions.is_empty() && rebuilt.is_empty()) {
+        if moves_data && !self.has_maintenance() {
             actions.push(Action::operate("ceph-clean", &[]));
         }
         actions
