@@ -3,6 +3,7 @@
 pub mod exports;
 pub mod failures;
 pub mod forwarding;
+mod host_links;
 mod links;
 pub mod lock;
 pub mod materials;

@@ -4,6 +4,8 @@
 //! NCCL matches devices by PCI address. Unknown addresses get placeholders in domain `ffff`, which
 //! cloud providers also use for virtual switches.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use crate::base::quantity::to_f64;
@@ -24,7 +26,7 @@ const NVSWITCH: &str = "0x068000";
 
 /// Renders the NCCL topology XML for a system.
 pub fn text(system: &System, graph: &DeviceGraph) -> String {
-    let nodes = Writer { system, graph }.nodes();
+    let nodes = Writer { system, graph, written: RefCell::default() }.nodes();
     format!("{}<system version=\"1\">\n{nodes}</system>\n", header(system))
 }
 
@@ -52,6 +54,8 @@ fn header(system: &System) -> String {
 struct Writer<'a> {
     system: &'a System,
     graph: &'a DeviceGraph,
+    /// Each device appears once, even if the links are not a tree.
+    written: RefCell<BTreeSet<u16>>,
 }
 
 impl Writer<'_> {
@@ -72,8 +76,9 @@ impl Writer<'_> {
 
     /// Renders the devices attached to `device`, except the parent `from`.
     fn children_xml(&self, device: u16, from: Option<u16>, numa: i64, depth: usize) -> String {
-        let below = self.children(device, from, numa).into_iter();
-        below.map(|next| self.device(next, device, depth)).collect()
+        let mut below = self.children(device, from, numa);
+        below.retain(|next| self.written.borrow_mut().insert(*next));
+        below.into_iter().map(|next| self.device(next, device, depth)).collect()
     }
 
     /// The devices attached to `device`, except the parent `from`. For a CPU, returns only the

@@ -5,6 +5,7 @@ pub(super) mod fabric_feature;
 pub(super) mod fabric_kind;
 pub(super) mod indirect_gpu_nic_path;
 pub(super) mod invalid_direct_topology;
+pub(super) mod invalid_link;
 pub(super) mod leaf_ports;
 pub(super) mod link_rate;
 pub(super) mod link_type;
@@ -27,6 +28,7 @@ use crate::topology::Fault;
 pub static RULES: &[&Rule] = &[
     &pcie_uplink::RULE,
     &indirect_gpu_nic_path::RULE,
+    &invalid_link::RULE,
     &link_type::RULE,
     &switch_model::RULE,
     &oversubscription::RULE,

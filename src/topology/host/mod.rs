@@ -81,7 +81,7 @@ fn build_graph(system: &System) -> UnGraph<u16, (LinkMedium, i64)> {
     }
     for link in &system.links {
         for (a, b) in pairs(link) {
-            if a != b && (a as usize) < count && (b as usize) < count {
+            if (a as usize) < count && (b as usize) < count {
                 graph.add_edge(node(a), node(b), (link.medium, link.links));
             }
         }
@@ -89,9 +89,12 @@ fn build_graph(system: &System) -> UnGraph<u16, (LinkMedium, i64)> {
     graph
 }
 
-/// Pairs every device at one end of a link with every device at the other end.
-fn pairs(link: &Link) -> impl Iterator<Item = (u16, u16)> {
-    link.a.iter().flat_map(move |a| link.b.iter().map(move |b| (*a, *b)))
+/// Pairs every device at one end of a link with every device at the other end. Two devices that
+/// are both at both ends, as in `gpu -- gpu`, are one pair.
+pub(crate) fn pairs(link: &Link) -> impl Iterator<Item = (u16, u16)> {
+    let [first, second] = [&link.a, &link.b].map(rustc_hash::FxHashSet::from_iter);
+    let all = link.a.iter().flat_map(move |a| link.b.iter().map(move |b| (*a, *b)));
+    all.filter(move |(a, b)| a < b || !(first.contains(b) && second.contains(a)))
 }
 
 /// Whether the medium is a GPU interconnect.

@@ -1,0 +1,192 @@
+use std::collections::{BTreeMap, BTreeSet};
+
+use petgraph::unionfind::UnionFind;
+
+use crate::base::{Diagnostic, Report, Severity, Span};
+use crate::design::{DeviceKind, Gpu, Link, LinkMedium, System};
+use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::topology::host::matrix::pcie_gbps;
+use crate::topology::host::{DeviceGraph, is_direct, pairs};
+
+pub static RULE: Rule = Rule {
+    code: "AIC0303",
+    severity: Severity::Error,
+    summary: "links of a system describe impossible hardware",
+    since: "0.6.0",
+    check: Plain(check),
+    in_yaml: Unwritable("link"),
+    reads_only_plan: true,
+    ..rule!("invalid-link")
+};
+
+/// Source: Linux, include/linux/pci.h, `enum pcie_link_width`.
+const WIDTHS: [i64; 7] = [1, 2, 4, 8, 12, 16, 32];
+
+fn check(cx: &Context, report: &mut Report) {
+    let mut known = cx.design.systems.map(|_| false);
+    for host in cx.design.hosts.iter().filter(|host| host.sound) {
+        if std::mem::replace(&mut known[host.system.id], true) {
+            continue;
+        }
+
+        let system = &host.system;
+        for link in &system.links {
+            report.extend(check_ends(system, link).or_else(|| check_slot(system, link)));
+        }
+        report.extend(check_tree(system));
+        report.extend(check_counts(system));
+        report.extend(cx.topology.graph(system).and_then(|graph| check_reach(system, graph)));
+    }
+}
+
+fn fault(system: &System, at: Span, problem: &str, help: &str) -> Diagnostic {
+    // The link can be in the library, so the user's system comes first.
+    RULE.diagnostic(format!("in system `{}`, {problem}", system.name))
+        .at(system.span, "this system")
+        .at(at, "this link")
+        .help(help)
+}
+
+fn kind(system: &System, device: u16) -> &DeviceKind {
+    &system.devices[usize::from(device)].kind
+}
+
+fn name(system: &System, device: u16) -> String {
+    system.devices[usize::from(device)].label()
+}
+
+fn check_ends(system: &System, link: &Link) -> Option<Diagnostic> {
+    use DeviceKind::{Bridge, Cage, Cpu, Disk, Gpu, Nic, NvSwitch};
+
+    let joins = |a, b| {
+        let (a, b) = (kind(system, a), kind(system, b));
+        match link.medium {
+            // Some NICs contain a PCIe switch.
+            LinkMedium::Pcie => {
+                matches!(a, Cpu(_) | Bridge | Nic(_)) && !matches!(b, Cpu(_) | Cage)
+            }
+            LinkMedium::Smp => matches!((a, b), (Cpu(_), Cpu(_))),
+            LinkMedium::Nvlink => matches!((a, b), (Gpu(_) | NvSwitch, Gpu(_) | NvSwitch)),
+            LinkMedium::NvlinkC2c => matches!((a, b), (Cpu(_), Cpu(_) | Gpu(_))),
+            LinkMedium::Xgmi => matches!((a, b), (Cpu(_) | Gpu(_), Cpu(_) | Gpu(_))),
+            LinkMedium::Usb => matches!((a, b), (Cpu(_) | Bridge, Nic(_) | Disk(_) | Bridge)),
+        }
+    };
+    let (a, b) = pairs(link).find(|(a, b)| !joins(*a, *b) && !joins(*b, *a))?;
+
+    let problem =
+        format!("`{}` cannot connect `{}` to `{}`", link.medium, name(system, a), name(system, b));
+    Some(fault(
+        system,
+        link.span,
+        &problem,
+        "correct the devices or the medium; `aic explain AIC0303` lists the possible ends",
+    ))
+}
+
+fn check_slot(system: &System, link: &Link) -> Option<Diagnostic> {
+    if link.medium != LinkMedium::Pcie {
+        return None;
+    }
+    if let Some(generation) = link.generation.filter(|own| pcie_gbps(*own, 1).is_none()) {
+        return Some(fault(
+            system,
+            link.span,
+            &format!("PCIe generation {generation} is unknown"),
+            "use a generation from 1 to 6",
+        ));
+    }
+
+    let lanes = link.lanes.filter(|own| !WIDTHS.contains(own))?;
+    Some(fault(
+        system,
+        link.span,
+        &format!("a PCIe link cannot have {lanes} lanes"),
+        "use 1, 2, 4, 8 or 16 lanes",
+    ))
+}
+
+/// With all CPUs as one root, PCIe is a tree.
+fn check_tree(system: &System) -> Option<Diagnostic> {
+    let root = system.devices.len();
+    let mut parts = UnionFind::new(root + 1);
+    for (cpu, _) in system.cpus() {
+        parts.union(root, cpu.into());
+    }
+
+    // A derived system can state an inherited link again.
+    let mut known = BTreeSet::new();
+    for link in system
+        .links
+        .iter()
+        .filter(|own| own.medium == LinkMedium::Pcie && check_ends(system, own).is_none())
+    {
+        for (a, b) in pairs(link).filter(|(a, b)| known.insert([*a.min(b), *a.max(b)])) {
+            // A NIC can have one PCIe interface for each socket.
+            let has_nic = [a, b].iter().any(|own| matches!(kind(system, *own), DeviceKind::Nic(_)));
+            if !parts.union(a.into(), b.into()) && !has_nic {
+                let problem = format!(
+                    "the PCIe link from `{}` to `{}` adds a loop or a second parent",
+                    name(system, a),
+                    name(system, b)
+                );
+                return Some(fault(
+                    system,
+                    link.span,
+                    &problem,
+                    "link each device to one CPU or bridge, as `lspci -tv` shows it",
+                ));
+            }
+        }
+    }
+    None
+}
+
+/// `None` if the GPU has such links, but their number is unknown.
+fn ports(gpu: &Gpu, medium: LinkMedium) -> Option<i64> {
+    match medium {
+        LinkMedium::Nvlink => Some(gpu.nvlink.as_ref().map_or(0, |own| own.links)),
+        _ => gpu.xgmi.as_ref().map_or(Some(0), |own| own.links),
+    }
+}
+
+fn check_counts(system: &System) -> Option<Diagnostic> {
+    let mut used = BTreeMap::<u16, i64>::new();
+    for link in system.links.iter().filter(|own| is_direct(own.medium)) {
+        for (own, other) in pairs(link).flat_map(|(a, b)| [(a, b), (b, a)]) {
+            let DeviceKind::Gpu(gpu) = kind(system, own) else { continue };
+            let Some(most) = ports(gpu, link.medium) else { continue };
+
+            // A baseboard can have more links than its GPUs use, as with the H800.
+            let count = used.entry(own).or_default();
+            *count += if *kind(system, other) == DeviceKind::NvSwitch { 1 } else { link.links };
+
+            let problem = match most {
+                0 => format!("GPU `{}` has no `{}`", gpu.name, link.medium),
+                _ if *count > most => format!(
+                    "`{}` uses more than the {most} links of GPU `{}`",
+                    name(system, own),
+                    gpu.name
+                ),
+                _ => continue,
+            };
+            return Some(fault(
+                system,
+                link.span,
+                &problem,
+                "correct the link or the GPU; `links` counts the links of each pair of devices",
+            ));
+        }
+    }
+    None
+}
+
+/// A system without any link does not describe its topology.
+fn check_reach(system: &System, graph: &DeviceGraph) -> Option<Diagnostic> {
+    system.cpus().next()?;
+    system.links.iter().find(|own| !is_direct(own.medium))?;
+
+    let (gpu, _) = system.gpus().find(|(gpu, _)| graph.numa(*gpu).is_none())?;
+    let problem = format!("`{}` has no path to a CPU", name(system, gpu));
+    Some(fault(system, system.span, &problem, "add a `pcie` link from its CPU or bridge"))
+}
