@@ -70,6 +70,8 @@ def seeded():
             break
 
     assert len(measured) == count, f"only {len(measured)} designs have no warnings"
+    assert any(result["failures"] for result in measured), "no storage plan promises recovery"
     results.record("crush", measured)
+
     failed = [result["seed"] for result in measured if not is_safe(result)]
     assert not failed, f"{len(failed)} of {count} designs failed: {failed}"

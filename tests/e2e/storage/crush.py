@@ -172,7 +172,6 @@ def measure():
 
     intact = map_without([], osds, pool, groups, usable)
     failures = [lost for level in promised_levels() for lost in by_domain(osds, level).values()]
-    assert failures or len(by_domain(osds, pool.domain)) == pool.width, "the plan promises no recovery"
     recovered = [map_without(lost, osds, pool, groups, usable) for lost in failures]
 
     return {
