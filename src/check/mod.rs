@@ -13,7 +13,7 @@ use crate::compile::{self, Request};
 use crate::lang::Options;
 use crate::lower::patches::Applied;
 use crate::lower::{Artifacts, patched};
-use crate::rules::levels::Levels;
+use crate::rules::levels::{Levels, is_downgraded};
 use crate::rules::pipeline::Stage;
 
 /// A fully checked program.
@@ -61,7 +61,9 @@ impl Compilation {
             let known = self.diagnostics.len();
             self.report(Stage::Command, found, levels);
             let added = self.diagnostics.split_off(known);
-            let is_needed = |d: &Diagnostic| d.severity == Severity::Error || d.code == "AIC1414";
+            let is_needed = |d: &Diagnostic| {
+                d.severity == Severity::Error || is_downgraded(d) || d.code == "AIC1414"
+            };
             self.diagnostics.extend(added.into_iter().filter(is_needed));
         }
     }

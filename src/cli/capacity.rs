@@ -137,7 +137,7 @@ fn print_placement(c: &Compilation, arguments: &Arguments) -> Result<bool, Strin
         print_json(&value)?;
     } else {
         let mut lines = vec![format!("{}: {verdict}", design.cluster.name)];
-        lines.extend(queues::warnings(nodes).iter().map(|text| format!("warning: {text}")));
+        lines.extend(warnings(c, nodes).iter().map(|text| format!("warning: {text}")));
         lines.extend(failure.iter().flat_map(failures::Report::lines));
         if failure.is_none() {
             lines.extend(roles::lines(c).into_iter().chain(roles::training_lines(c)));
@@ -146,6 +146,17 @@ fn print_placement(c: &Compilation, arguments: &Arguments) -> Result<bool, Strin
         print_line(&lines.join("\n"))?;
     }
     Ok(problem.is_none() && nodes.proof == Proof::Fits)
+}
+
+/// A pod can fit on a node, and still be refused because of a patch.
+fn warnings(c: &Compilation, nodes: &Nodes) -> Vec<String> {
+    let mut all = queues::warnings(nodes);
+    for found in c.diagnostics.iter().filter(|found| crate::rules::levels::is_downgraded(found)) {
+        if c.design.patches.iter().any(|patch| found.points_into(patch.at.whole)) {
+            all.push(found.message.clone());
+        }
+    }
+    all
 }
 
 /// The paths that are missing although nothing has failed, unless the design allows them.
@@ -385,7 +396,7 @@ fn report(c: &Compilation, nodes: &Nodes) -> Value {
         "verdict": verdict(c, nodes), "pools": pools, "workloads": pods,
         "gateways": Value::from_iter(c.design.gateways.iter().map(gateway)),
         "addons": Value::from_iter(nodes.addon_pods.iter().map(|shape| addon_json(c, shape))),
-        "queues": queues::report(&c.design, nodes), "warnings": queues::warnings(nodes),
+        "queues": queues::report(&c.design, nodes), "warnings": warnings(c, nodes),
         "not_counted": c.addons.uncounted(&nodes.addon_pods),
     })
 }

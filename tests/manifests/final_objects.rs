@@ -242,3 +242,13 @@ fn the_review_counts_sidecars_and_knows_api_groups() {
     });
     assert!(bundles(&design(&[WEB, INCLUDE], &policy)).not_checked().concat().contains("deny"));
 }
+
+#[test]
+fn capacity_names_a_patched_pod_that_is_refused() {
+    for is_refused in [true, false] {
+        let dir = directory(&[]);
+        write_files(dir.path(), &patched(json!({ "hostIPC": is_refused })));
+        let (status, out, _) = aic(dir.path(), &["capacity"]);
+        assert_eq!((status, out.contains("violates the Pod Security level")), (0, is_refused));
+    }
+}
