@@ -77,3 +77,12 @@ fn the_links_of_the_library_are_valid() {
     assert!(c.design.systems.len() > 40);
     assert_findings(&faults(&c), &[]);
 }
+
+#[test]
+fn gpus_that_a_host_adds_to_a_library_system_get_only_advice() {
+    for more in ["", ", nic = connectx_7"] {
+        let c = compile(&format!("host node : cpu_1u {{ gpu = l40s{more} }}"));
+        assert_findings(&faults(&c), &[]);
+        assert!(c.diagnostics.iter().any(|found| found.code == "AIC0303"));
+    }
+}

@@ -188,5 +188,17 @@ fn check_reach(system: &System, graph: &DeviceGraph) -> Option<Diagnostic> {
 
     let (gpu, _) = system.gpus().find(|(gpu, _)| graph.numa(*gpu).is_none())?;
     let problem = format!("`{}` has no path to a CPU", name(system, gpu));
-    Some(fault(system, system.span, &problem, "add a `pcie` link from its CPU or bridge"))
+    let found = fault(system, system.span, &problem, "add a `pcie` link from its CPU or bridge");
+
+    // GPUs that are added to a system from another file have an unknown place, not a wrong one.
+    if system
+        .links
+        .iter()
+        .all(|link| link.span.file != system.span.file || link.span == system.span)
+    {
+        return Some(
+            found.with_severity(Severity::Advice).or("use a system with slots for these GPUs"),
+        );
+    }
+    Some(found)
 }
