@@ -189,7 +189,7 @@ pub const FACTS: &[Fact] = &[
         &["CephCluster"],
         "spec.storage",
         Impact::Rebuild,
-        "Ceph copies data off disks before they are removed and rebalances data onto new disks",
+        "Ceph rebalances data onto new hosts, and the rollout evacuates hosts that leave",
         OSDS,
     ),
     Fact::new(
