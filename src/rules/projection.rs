@@ -198,7 +198,7 @@ fn volume(design: &Design, object: &Object, claim: &Node) -> Option<Volume> {
     let mut size = claimed_size(claim, replicas)?;
 
     // The declared volume is already checked, so only what a patch changes is new.
-    let declared = declared_volume(design, &object.name);
+    let declared = declared_volume(design, template_name(object, claim).unwrap_or(&object.name));
     let patched = declared.filter(|own| {
         object.root.span.file == crate::design::GENERATED.file
             && (own.storage != storage || own.access != access || own.size.whole() < size.whole())
@@ -238,6 +238,21 @@ fn claimed_size(claim: &Node, replicas: i64) -> Option<Quantity> {
 
 fn requests_new_filesystem(claim: &Node) -> bool {
     claim.str("volumeMode") != "Block" && !claim.has("volumeName")
+}
+
+/// A generated workload names each claim template after its `per_host` volume.
+fn template_name<'a>(object: &'a Object, claim: &Node) -> Option<&'a str> {
+    object.root.label("app.kubernetes.io/managed-by").filter(|name| name.as_str() == "aic")?;
+    let has_claim =
+        |node: &Node, path| node.get_path(path).is_some_and(|own| own.span == claim.span);
+
+    let mut volumes = object.pods.iter().flat_map(|pods| pods.node.all("spec.volumes.*"));
+    if let Some(volume) = volumes.find(|own| has_claim(own, "ephemeral.volumeClaimTemplate.spec")) {
+        return Some(volume.str("name"));
+    }
+
+    let mut templates = object.root.all("spec.volumeClaimTemplates.*");
+    Some(templates.find(|own| has_claim(own, "spec"))?.str("metadata.name"))
 }
 
 fn declared_volume<'a>(design: &'a Design, name: &str) -> Option<&'a Volume> {
