@@ -8,6 +8,7 @@ import lab
 import operators
 from operators import api
 
+from namespaces import wait
 from runner import sh
 from stock import applications
 from stock.user import HOME
@@ -65,6 +66,12 @@ def install_traefik():
             stdin=values,
         )
         installed_values.append(values)
+
+
+def upgrade_traefik():
+    """Makes the controller run Helm again, although the values are unchanged."""
+    installed_values.clear()
+    assert wait(lambda: installed_values, 180), "Helm has not upgraded Traefik"
 
 
 def publish_nodes():

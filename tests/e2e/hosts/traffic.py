@@ -10,6 +10,7 @@ import dataplane
 import lab
 import operators
 
+from cluster import restarts
 from namespaces import wait
 from runner import EXAMPLES, load, sh
 from stock import applications, mirror
@@ -85,13 +86,28 @@ def check_file_modes():
     assert in_pod("db", "ssh-keygen", "-yf", "/ssh/key").startswith("ssh-ed25519")
 
 
-def readme():
+def install_readme():
+    """Returns the address of the gateway."""
     shutil.copy(EXAMPLES.parent / "tests/designs/readme/cluster.aic", ".")
     edit('"1.36"', '"1.34.3"')
     dataplane.enable()
     gateway = next(iter(lab.start())).address
 
     play("site.yml", aic_ready_timeout=240).says("port http of notebook: http://", "but the design declares 1000 GB")
+    return gateway
+
+
+def reinstall():
+    gateway = install_readme()
+    with restarts.forbidden():
+        play("site.yml", aic_ready_timeout=240)
+        sh("sh", "build/install/install.sh", "--yes")
+        dataplane.upgrade_traefik()
+    assert status_from("192.168.1.1", gateway) == "200"
+
+
+def readme():
+    gateway = install_readme()
     use_notebook(gateway, "notebook", "deployment/notebook")
     assert status_from("192.168.1.1", gateway) == "200"
     assert status_from(mirror.ADDRESS, gateway) == "403"
@@ -130,4 +146,4 @@ def university():
     use_notebook(f"{address()}:8888", "s01", name)
 
 
-TESTS = {"traffic-readme": readme, "traffic-university": university}
+TESTS = {"traffic-readme": readme, "traffic-reinstall": reinstall, "traffic-university": university}
