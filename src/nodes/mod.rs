@@ -8,6 +8,7 @@ pub(crate) mod filter;
 pub mod levels;
 pub(crate) mod patched;
 pub(crate) mod pods;
+pub(crate) mod registration;
 pub mod resources;
 pub mod runtime;
 pub mod sandbox;

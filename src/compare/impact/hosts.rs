@@ -61,6 +61,13 @@ pub const FACTS: &[Fact] = &[
         "docs/review.md",
     ),
     Fact::new(
+        &["hosts/*/patch.yaml"],
+        "machine.kubelet.extraConfig.registerWithTaints",
+        Impact::None,
+        "only a new node reads these taints",
+        "docs/review.md",
+    ),
+    Fact::new(
         &["hosts/*/patch.yaml", "hosts/*/machines.yaml"],
         "machine.nodeTaints",
         Impact::None,

@@ -19,6 +19,7 @@ use crate::design::{
     Capacity, Host, HostId, NodeGroup, NodeGroupKind, Pods, Pool, PoolId, Rdma, StorageWord,
 };
 use crate::nodes::NodeTaint;
+use crate::nodes::registration::Registration;
 
 /// Amazon Elastic Kubernetes Service.
 pub struct Eks;
@@ -123,8 +124,9 @@ fn node_groups(c: &Compilation, kind: NodeGroupKind) -> Option<Value> {
 
 fn node_group(c: &Compilation, id: PoolId, pool: &Pool, group: &NodeGroup, host: HostId) -> Value {
     let mut value = machines(c, pool, group, &c.design.hosts[host]);
-    value["labels"] = labels(c, host);
-    set(&mut value, "taints", taints(c, id));
+    let node = Registration::of(&c.design, &c.nodes, id);
+    value["labels"] = json!(node.labels);
+    set(&mut value, "taints", non_empty(node.taints.iter().map(taint).collect()).map(Value::Array));
     // Changing the role of a deployed node group would replace the group.
     if !c.design.lock.has(crate::design::Defaults::RoutedFabrics) {
         value["iam"] = json!({ "withAddonPolicies": { "ebs": true } });
@@ -177,17 +179,6 @@ fn zones(c: &Compilation, pool: &Pool) -> Option<Value> {
     let zones = pool.hosts.iter().filter_map(|h| c.design.hosts[*h].zone.as_ref());
     let zones: BTreeSet<&String> = zones.collect();
     (!zones.is_empty()).then(|| json!(zones))
-}
-
-/// Omits topology labels. EKS sets them itself and rejects user values.
-fn labels(c: &Compilation, host: HostId) -> Value {
-    let mut labels = c.nodes.labels[host].clone();
-    labels.retain(|key, _| !key.starts_with("topology.kubernetes.io/"));
-    json!(labels)
-}
-
-fn taints(c: &Compilation, pool: PoolId) -> Option<Value> {
-    non_empty(c.nodes.taints[pool].iter().map(taint).collect::<Vec<_>>()).map(Value::from)
 }
 
 fn taint(taint: &NodeTaint) -> Value {

@@ -21,6 +21,7 @@ use super::{control_plane_count, pools, set, taint};
 use crate::Compilation;
 use crate::design::Design;
 use crate::design::{Cni, Pool, PoolId};
+use crate::nodes::registration::Registration;
 use crate::versions;
 
 /// The settings that differ between k3s and RKE2.
@@ -100,8 +101,9 @@ impl Rancher {
 
     /// The per-pool configuration: taints, and the labels that a kubelet may set on its node.
     fn node(&self, c: &Compilation, id: PoolId, pool: &Pool) -> Document {
-        let labels = pool.labels.iter().map(|(k, v)| format!("{k}={v}")).collect();
-        let taints = c.nodes.taints[id].iter().map(taint).collect();
+        let node = Registration::of(&c.design, &c.nodes, id);
+        let labels = node.labels.iter().map(|(k, v)| format!("{k}={v}")).collect();
+        let taints = node.taints.iter().map(taint).collect();
         let mut value = json!({ "protect-kernel-defaults": true });
         set(&mut value, "node-label", non_empty(labels).map(Value::from));
         set(&mut value, "node-taint", non_empty(taints).map(Value::from));

@@ -5,27 +5,24 @@
 //! machine.baseRuntimeSpecOverrides, cluster), VolumeConfig, and factory.talos.dev (schematics,
 //! system extension names), for Talos 1.12 and later.
 
-use std::collections::BTreeMap;
-
 use serde_json::{Value, json};
 
 use super::super::control_plane::{Files, audit, flow_control, pod_security};
 use super::super::hosts::kubelet::Kubelet;
 use super::super::hosts::{self, netplan};
 use super::super::kinds::host::{Link, Network, Route};
-use super::super::kinds::non_empty;
+use super::super::kinds::{non_empty, taints};
 use super::super::kubernetes::gpu::{ANY_TOPOLOGY, Modules};
 use super::super::object::Document;
 use super::super::{Artifacts, Content};
-use super::{Platform, control_plane_count, node_ranges, pools, set, value_and_effect};
+use super::{Platform, control_plane_count, node_ranges, pools, set};
 use crate::Compilation;
-use crate::base::compact::IntoMap as _;
 use crate::design::disks::Disks;
 use crate::design::{
     Cluster, DeviceKind, GpuVendor, HostId, Pool, PoolId, PoolRdma, PoolRole, Runtime,
 };
 use crate::lower::control_plane::address::VipFile;
-use crate::nodes::NodeTaint;
+use crate::nodes::registration::Registration;
 use crate::versions;
 
 /// The Talos distribution.
@@ -258,11 +255,6 @@ fn pool_patch(c: &Compilation, id: PoolId, pool: &Pool) -> Document {
     let document = Document::file(&value, &pool.at.source, pool.at.head)
         .because("", comment)
         .because_if_set(
-            "/machine/nodeTaints",
-            "Applied only when the node first registers. kubernetes/nodes/apply.sh sets the labels \
-            that a kubelet may not set.",
-        )
-        .because_if_set(
             "/machine/baseRuntimeSpecOverrides",
             "RDMA registration pins memory; pods inherit this limit.",
         )
@@ -278,9 +270,13 @@ fn pool_machine(c: &Compilation, id: PoolId, pool: &Pool) -> Value {
     let kubelet = Kubelet::of(c, id).settings_without(&["protectKernelDefaults"]);
     let mut machine =
         json!({ "kubelet": { "extraConfig": kubelet }, "sysctls": hosts::sysctls(pool) });
-    set(&mut machine, "nodeLabels", (!pool.labels.is_empty()).then(|| json!(pool.labels)));
+    // Talos would apply `nodeTaints` after registration, which NodeRestriction refuses.
+    let node = Registration::of(&c.design, &c.nodes, id);
+    let taints = non_empty(taints(node.taints)).map(|all| json!(all));
+    set(&mut machine["kubelet"]["extraConfig"], "registerWithTaints", taints);
+    set(&mut machine, "nodeLabels", (!node.labels.is_empty()).then(|| json!(node.labels)));
+
     set(&mut machine["kubelet"], "extraMounts", extra_mounts(c));
-    set(&mut machine, "nodeTaints", node_taints(c, id, pool));
     if !gpu_modules(c, pool).is_empty() {
         machine["sysctls"]["net.core.bpf_jit_harden"] = "1".into();
     }
@@ -299,16 +295,6 @@ fn extra_mounts(c: &Compilation) -> Option<Value> {
     let mount =
         |path| json!({ "source": path, "destination": path, "type": "bind", "options": options });
     non_empty(paths.iter().map(mount).collect()).map(Value::Array)
-}
-
-fn node_taints(c: &Compilation, id: PoolId, pool: &Pool) -> Option<Value> {
-    let pool_taints = Some(&c.nodes.taints[id]).filter(|list| !list.is_empty())?;
-    (pool.role != PoolRole::ControlPlane).then(|| json!(taints(pool_taints)))
-}
-
-/// Formats taints for Talos, as a map from key to `value:effect`.
-fn taints(taints: &[NodeTaint]) -> BTreeMap<&str, String> {
-    taints.iter().map(|taint| (taint.key.as_str(), value_and_effect(taint))).into_map()
 }
 
 fn module(name: &str) -> Value {

@@ -4,8 +4,8 @@
 use serde_json::{Map, Value, json};
 
 use crate::Compilation;
-use crate::base::compact::IntoMap as _;
 use crate::design::{Capacity, FabricKind, Host, NodeGroup, Pool, PoolId};
+use crate::nodes::registration::Registration;
 
 /// A Terraform configuration with input variables and resources.
 pub struct Configuration {
@@ -103,16 +103,9 @@ impl Group<'_> {
         self.host.capacity == Capacity::Spot
     }
 
-    /// The node labels, except topology labels, which the provider sets.
+    /// The node labels that the provider accepts.
     pub fn labels(&self, c: &Compilation) -> Value {
-        let labels =
-            self.pool.hosts.first().map(|host| c.nodes.labels[*host].clone()).unwrap_or_default();
-        json!(
-            labels
-                .into_iter()
-                .filter(|(key, _)| !key.starts_with("topology.kubernetes.io/"))
-                .into_map()
-        )
+        json!(Registration::of(&c.design, &c.nodes, self.id).labels)
     }
 
     /// The zones that contain the pool's hosts.

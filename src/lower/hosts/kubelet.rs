@@ -13,6 +13,7 @@ use crate::base::compact::IntoMap as _;
 use crate::base::quantity::to_f64;
 use crate::design::{Manager, NumaPolicy, Pods, Pool, PoolId, Runtime, System, Workload};
 use crate::nodes::PodShape;
+use crate::nodes::registration::Registration;
 use crate::nodes::resources::format_bytes;
 use crate::simulate::topology_manager::reserved_cores;
 use crate::topology::host::cpus;
@@ -75,6 +76,7 @@ impl<'a> Kubelet<'a> {
 
     /// Like [`Self::settings`], plus cluster-wide settings for distributions that do not set them.
     pub fn full_settings(&self) -> KubeletConfiguration {
+        let node = Registration::of(&self.c.design, &self.c.nodes, self.id);
         KubeletConfiguration {
             static_pod_path: Some("/etc/kubernetes/manifests"),
             container_runtime_endpoint: Some(CRI_SOCKET),
@@ -82,7 +84,7 @@ impl<'a> Kubelet<'a> {
             cluster_domain: Some(self.c.design.cluster.domain.clone()),
             cluster_dns: dns_address(self.c).map(|address| vec![address]),
             rotate_certificates: Some(true),
-            register_with_taints: non_empty(taints(&self.c.nodes.taints[self.id])),
+            register_with_taints: non_empty(taints(node.taints)),
             ..self.settings()
         }
     }
