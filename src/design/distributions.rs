@@ -93,6 +93,9 @@ pub(crate) enum Line {
     Do(&'static str),
 }
 
+const SAVE_LOCAL_VOLUMES: Line =
+    Do("copy the node-local volumes of {host} that you want to keep to another machine");
+
 const KUBEADM: Profile = Profile {
     capabilities: &[ExternalEtcd],
     os: Os::Ubuntu2404,
@@ -118,10 +121,11 @@ const K3S: Profile = Profile {
     api_groups: &["helm.cattle.io"],
     cidrs: Some(["10.42.0.0/16", "10.43.0.0/16"]),
     containerd_socket: Some("/run/k3s/containerd/containerd.sock"),
-    reset: &[Do(
-        "run `k3s-agent-uninstall.sh` or `k3s-uninstall.sh` on {host}, which deletes its \
-        local-path volumes, or switch it off for good",
-    )],
+    reset: &[
+        SAVE_LOCAL_VOLUMES,
+        Do("run `k3s-agent-uninstall.sh` or `k3s-uninstall.sh` on {host}, which deletes its \
+        local-path volumes, or switch it off for good"),
+    ],
     ..KUBEADM
 };
 
@@ -141,14 +145,16 @@ const TALOS: Profile = Profile {
         Run("talosctl --nodes {address} upgrade-k8s --to {version}"),
     ],
     reboot: &[Run("talosctl --nodes {address} reboot")],
-    remove_member: Some(&[Do(
-        "if {host} is dead, find its ID with `talosctl etcd members`, and run \
-        `talosctl etcd remove-member ID` on another control plane host",
-    )]),
-    reset: &[Do(
-        "run `talosctl --nodes {address} reset --system-labels-to-wipe STATE,EPHEMERAL`, \
-        unless {host} is dead",
-    )],
+    remove_member: Some(&[
+        Do("save etcd with `talosctl etcd snapshot FILE` on a healthy control plane host"),
+        Do("if {host} is dead, find its ID with `talosctl etcd members`, and run \
+        `talosctl etcd remove-member ID` on another control plane host"),
+    ]),
+    reset: &[
+        SAVE_LOCAL_VOLUMES,
+        Do("run `talosctl --nodes {address} reset --system-labels-to-wipe STATE,EPHEMERAL`, \
+            unless {host} is dead. This erases /var, with the host's volumes and etcd data"),
+    ],
     ..KUBEADM
 };
 

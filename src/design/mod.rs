@@ -21,6 +21,7 @@ mod fabric;
 mod gateway;
 pub(crate) mod gpu_choice;
 mod host_groups;
+pub(crate) mod install_disk;
 mod lists;
 mod lock;
 pub(crate) mod locked_rails;

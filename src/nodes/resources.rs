@@ -6,9 +6,7 @@ use super::{NodeShape, gpu_resource};
 use crate::base::compact::{IntoMap as _, map_of};
 use crate::base::{Id, Rational};
 use crate::design::devices::{self, Gpus, Ports, layouts};
-use crate::design::{
-    Allocation, Design, DeviceKind, FabricId, HostId, NetworkId, Pool, PortRef, Rdma, System,
-};
+use crate::design::{Allocation, Design, FabricId, HostId, NetworkId, Pool, PortRef, Rdma, System};
 
 /// Amounts by resource name: CPUs and devices in whole units, memory and disk in bytes.
 pub type Resources = BTreeMap<String, i128>;
@@ -128,23 +126,8 @@ fn boot_disk(design: &Design, pool: &Pool, host: HostId) -> i128 {
         return nodes.root_volume.whole();
     }
     let system = &design.hosts[host].system;
-    if let Some(boot) = system.disks("boot").next() {
-        return boot.capacity.whole();
-    }
-    // If no disk is named `boot`, use the first disk not assigned to etcd or storage.
-    let taken = taken_disks(design, host);
-    let free = system.devices.iter().find_map(|device| match &device.kind {
-        DeviceKind::Disk(disk) if !taken.contains(&device.name.as_str()) => Some(disk),
-        _ => None,
-    });
-    free.map_or(UNKNOWN_BOOT, |disk| disk.capacity.whole())
-}
-
-/// The names of the disks assigned to storage backends or etcd.
-pub(crate) fn taken_disks(design: &Design, host: HostId) -> Vec<&str> {
-    let storages = design.storages.iter().filter(|storage| storage.hosts().contains(&host));
-    let etcd = design.control_plane.iter().filter_map(|c| c.etcd_disk.as_deref());
-    storages.filter_map(|storage| Some(storage.on_disks()?.1)).chain(etcd).collect()
+    let disk = design.boot_disk_name(host).and_then(|name| system.disks(name).next());
+    disk.map_or(UNKNOWN_BOOT, |disk| disk.capacity.whole())
 }
 
 /// The number of GPU resources that a pool advertises after MIG and sharing.

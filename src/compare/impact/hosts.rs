@@ -68,6 +68,13 @@ pub const FACTS: &[Fact] = &[
         "docs/review.md",
     ),
     Fact::new(
+        &["hosts/*/machines.yaml"],
+        "machine.install",
+        Impact::None,
+        "Talos selects a disk only for its first installation",
+        "docs/review.md",
+    ),
+    Fact::new(
         &["hosts/*/patch.yaml", "hosts/*/machines.yaml"],
         "machine.nodeTaints",
         Impact::None,

@@ -18,6 +18,7 @@ use super::super::{Artifacts, Content};
 use super::{Platform, control_plane_count, node_ranges, pools, set};
 use crate::Compilation;
 use crate::design::disks::Disks;
+use crate::design::install_disk::SizeLimit;
 use crate::design::{
     Cluster, DeviceKind, GpuVendor, HostId, Pool, PoolId, PoolRdma, PoolRole, Runtime,
 };
@@ -169,7 +170,12 @@ fn api_server(files: &Files) -> Value {
     if files.c.design.cluster.audit {
         value["auditPolicy"] = audit::policy(files, "").value;
     }
-    let admission = &pod_security::configuration(files, "").value["plugins"][0]["configuration"];
+    // Talos appends this list to its own, and the API server refuses a duplicate.
+    let mut admission =
+        pod_security::configuration(files, "").value["plugins"][0]["configuration"].take();
+    if let Some(namespaces) = admission["exemptions"]["namespaces"].as_array_mut() {
+        namespaces.retain(|name| name != "kube-system");
+    }
     value["admissionControl"] = json!([{ "name": "PodSecurity", "configuration": admission }]);
     value
 }
@@ -427,12 +433,30 @@ fn machine(c: &Compilation, host: HostId) -> Vec<Document> {
         add_own_vip(c, host, interfaces);
     }
 
-    let patch = json!({ "machine": { "network": settings } });
+    let install = json!({ "diskSelector": disk_selector(c, host) });
+    let patch = json!({ "machine": { "network": settings, "install": install } });
     let document = |value: Value| {
         Document::file(&value, &h.at.source, h.at.head).because("", format!("host: {}", h.name))
     };
     let aliases = network.iter().flat_map(aliases);
     std::iter::once(patch).chain(aliases).chain(own_etcd_volume(c, host)).map(document).collect()
+}
+
+/// No disk has this serial number, so the installation fails instead of erasing another disk.
+const UNKNOWN_SERIAL: &str = "SERIAL-OF-THE-BOOT-DISK";
+
+fn disk_selector(c: &Compilation, host: HostId) -> Value {
+    let Ok(selector) = c.design.install_disk(host) else {
+        return json!({ "serial": UNKNOWN_SERIAL });
+    };
+
+    let size = match selector.size {
+        SizeLimit::AtLeast(bytes) => format!(">= {:.0}MB", bytes / 1e6),
+        SizeLimit::AtMost(bytes) => format!("<= {:.0}MB", bytes / 1e6),
+    };
+    let mut value = json!({ "size": size });
+    set(&mut value, "type", selector.is_nvme.then(|| "nvme".into()));
+    value
 }
 
 /// The etcd volume of one host, if the disks of the control plane hosts differ.
@@ -531,14 +555,14 @@ fn page(c: &Compilation) -> String {
 fn page_header(c: &Compilation) -> String {
     format!(
         "# Set up the Talos machines of {}\n\nThis bundle contains no secrets. In the Talos \
-        support matrix, choose a release that supports Kubernetes {}{}. Each pool needs an image: \
+        support matrix, choose a release from 1.13 on that supports Kubernetes {}. Each pool needs \
+        an image: \
         upload the pool's `schematic.yaml` to factory.talos.dev and use the returned ID in the \
         installer image name below.\n\nThe commands write secrets, so run them in a private copy \
         of the bundle. Back up the secrets file in your secret store.\n\n```sh\numask 077 && cp -R \
         . ~/talos-setup && cd ~/talos-setup\ntalosctl gen secrets --output-file secrets.yaml\n",
         c.design.cluster.name,
         versions::kubernetes_patch(&c.design.cluster.kubernetes),
-        min_release_note(c)
     )
 }
 
@@ -554,30 +578,7 @@ fn talosconfig_commands(c: &Compilation, servers: &[String]) -> String {
 
 /// The instructions for bootstrapping the cluster. The server `first` initializes etcd.
 fn bootstrap_section(first: &str) -> String {
-    format!(
-        "\nBoot each machine from its pool's image. On first boot, the machine shows its IP \
-        address on the console and waits for a configuration. If there is no DHCP server, set the \
-        address with the kernel arguments `ip=`, `bond=` and `vlan=`.\n\nApply the pool's file to \
-        each machine, with the machine's document from `machines.yaml` as an additional patch: \
-        `talosctl apply-config --insecure --nodes <address> --file <pool>.yaml --config-patch \
-        @<its document>`. Bootstrap the first control plane machine once with `talosctl bootstrap \
-        --nodes {first}`. Run `talosctl kubeconfig --nodes {first}` to configure `kubectl`, then \
-        run `kubectl apply --server-side -f control-plane/flowcontrol.yaml`.\n\nTo apply a change \
-        to `schematic.yaml` (extensions, kernel arguments or HugePages), run `talosctl upgrade \
-        --image …`, which reboots the machine. To change the CPU, memory or topology manager, \
-        drain the node first, then remove the kubelet's state with `talosctl reset \
-        --system-labels-to-wipe EPHEMERAL`.\n"
-    )
-}
-
-/// DMA-BUF between a GPU and a NIC needs PCI_P2PDMA in the kernel. Source:
-/// github.com/siderolabs/pkgs, pull request 1356.
-fn min_release_note(c: &Compilation) -> &'static str {
-    if c.design.pools.iter().any(|pool| pool.gpu.is_some() && pool.rdma.is_some()) {
-        " (GPUDirect RDMA requires Talos 1.12 or later)"
-    } else {
-        ""
-    }
+    include_str!("talos.md").replace("@FIRST@", first).replace("@SERIAL@", UNKNOWN_SERIAL)
 }
 
 /// The common prefix of all `talosctl gen config` commands.

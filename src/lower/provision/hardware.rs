@@ -147,7 +147,7 @@ fn gpu_driver(c: &Compilation, pool: &Pool) -> Option<GpuDriver> {
 }
 
 fn disks(c: &Compilation, host: HostId) -> Vec<Disks> {
-    let used = crate::nodes::resources::taken_disks(&c.design, host);
+    let used = c.design.taken_disks(host);
     let devices = &c.design.hosts[host].system.devices;
     let groups = devices.chunk_by(|a, b| a.name == b.name).filter_map(|group| {
         let DeviceKind::Disk(disk) = &group[0].kind else { return None };

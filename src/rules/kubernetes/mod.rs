@@ -14,6 +14,7 @@ pub(super) mod node_count;
 pub(super) mod omitted_declaration;
 pub(super) mod pod_network;
 pub(super) mod sriov_on_talos;
+mod talos_install_disk;
 pub(super) mod unchecked_patch;
 pub(super) mod unsupported_platform_feature;
 pub(super) mod weakened_security;
@@ -39,4 +40,5 @@ pub static RULES: &[&Rule] = &[
     &invalid_site_setting::RULE,
     &weakened_security::RULE,
     &omitted_declaration::RULE,
+    &talos_install_disk::RULE,
 ];

@@ -1,0 +1,46 @@
+use std::collections::BTreeSet;
+
+use crate::base::{Report, Severity};
+use crate::design::install_disk::Unselectable;
+use crate::design::{Distribution, Existing};
+use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+
+pub static RULE: Rule = Rule {
+    code: "AIC1418",
+    severity: Severity::Warning,
+    summary: "Talos cannot select the installation disk",
+    since: "0.6.0",
+    check: Plain(check),
+    in_yaml: Unwritable("disk"),
+    ..rule!("talos-install-disk")
+};
+
+fn check(cx: &Context, report: &mut Report) {
+    let cluster = &cx.design.cluster;
+    if !cx.whole || cluster.distribution != Distribution::Talos || cluster.has(Existing::Kubernetes)
+    {
+        return;
+    }
+
+    let mut reported = BTreeSet::new();
+    for &id in cx.pools().flat_map(|(_, pool)| &pool.hosts) {
+        let host = cx.host(id);
+        let problem = match cx.design.install_disk(id) {
+            Ok(_) => continue,
+            Err(Unselectable::NoDisk) => "declares no `disk boot`",
+            Err(Unselectable::OtherDisksMatch) => {
+                "has other disks that Talos cannot tell from its boot disk"
+            }
+        };
+        if !reported.insert(host.system.id) {
+            continue;
+        }
+
+        report.push(
+            RULE.diagnostic(format!("host `{}` {problem}", host.name))
+                .at(host.at.head, "gets no installation disk")
+                .why("Talos erases the first disk that matches a type and one size limit")
+                .help("enter the serial number as hosts/README.md describes, and allow this rule"),
+        );
+    }
+}
