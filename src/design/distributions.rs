@@ -186,6 +186,7 @@ const OPENSHIFT: Profile = Profile {
 
 const EKS: Profile = Profile {
     capabilities: &[Cloud, GpuDriver],
+    cni: Cni::AwsVpc,
     packaged_cnis: &[Cni::AwsVpc],
     storage_drivers: &[
         (StorageWord::Lustre, "aws-fsx-csi-driver"),

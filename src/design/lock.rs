@@ -100,6 +100,9 @@ impl Defaults {
     /// An autoscaled server is spread and protected like one with several replicas.
     pub(crate) const SPREAD_AUTOSCALED: Self = Self::Fifth;
 
+    /// The files of a cloud state the reservations and node upgrades that the plan assumes.
+    pub(crate) const EXPLICIT_CLOUDS: Self = Self::Fifth;
+
     /// The generation used for a design without a lock file.
     pub const NEWEST: Self = Self::Fifth;
 

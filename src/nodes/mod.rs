@@ -3,6 +3,7 @@
 
 pub mod admission;
 pub mod attributes;
+pub(crate) mod clouds;
 pub(crate) mod defaults;
 pub(crate) mod filter;
 pub mod levels;
@@ -372,7 +373,9 @@ fn capacity(free: &Resources, needs: &Resources) -> Option<i128> {
 
 fn taints(design: &Design, pool: &Pool) -> Vec<NodeTaint> {
     let extra = pool.taints.iter().map(NodeTaint::new);
-    role_taint(design, pool).into_iter().chain(extra).collect()
+    let is_declared = |taint: &NodeTaint| pool.taints.iter().any(|own| own.key == taint.key);
+    let spot = clouds::spot_taint(design, pool).filter(|taint| !is_declared(taint));
+    role_taint(design, pool).into_iter().chain(extra).chain(spot).collect()
 }
 
 /// The automatic taint for a pool's role.

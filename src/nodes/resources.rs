@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{NodeShape, gpu_resource};
+use super::{NodeShape, clouds, gpu_resource};
 use crate::base::compact::{IntoMap as _, map_of};
 use crate::base::{Id, Rational};
 use crate::design::devices::{self, Gpus, Ports, layouts};
@@ -55,16 +55,19 @@ pub fn shape(design: &Design, pool: &Pool, host: HostId) -> NodeShape {
     let reserved = pool.reserved_cores * design.hosts[host].system.threads_per_core();
     let mut allocatable = capacity.clone();
     allocatable.insert("cpu".into(), capacity["cpu"] - i128::from(reserved));
-    allocatable.insert("memory".into(), allocatable_memory(pool, &capacity) / KI * KI);
-    allocatable
-        .insert("ephemeral-storage".into(), capacity["ephemeral-storage"] * 9 / 10 / KI * KI);
+    let memory = allocatable_memory(design, pool, &design.hosts[host].system, &capacity);
+    allocatable.insert("memory".into(), memory / KI * KI);
+
+    let disk = capacity["ephemeral-storage"];
+    let disk = (disk * 9 / 10 - clouds::reserved_disk(design, disk)).max(0);
+    allocatable.insert("ephemeral-storage".into(), disk / KI * KI);
     NodeShape { capacity, allocatable }
 }
 
 /// Memory capacity minus system reservations, the eviction threshold and HugePages.
-fn allocatable_memory(pool: &Pool, capacity: &Resources) -> i128 {
-    let reserved = pool.reserved.whole() + pool.eviction.whole() + hugepage_bytes(capacity);
-    (capacity["memory"] - reserved).max(0)
+fn allocatable_memory(design: &Design, pool: &Pool, system: &System, capacity: &Resources) -> i128 {
+    let reserved = clouds::reserved_memory(design, pool, system, capacity["memory"]);
+    (capacity["memory"] - reserved - pool.eviction.whole() - hugepage_bytes(capacity)).max(0)
 }
 
 fn capacity(design: &Design, pool: &Pool, host: HostId) -> Resources {

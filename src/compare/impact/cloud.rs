@@ -5,6 +5,20 @@ use super::{Fact, Impact, When};
 pub const FACTS: &[Fact] = &[
     Fact::new(
         &["ClusterConfig"],
+        "availabilityZones",
+        Impact::None,
+        "eksctl reads this list only at creation; a later node group needs an existing subnet",
+        "docs/review.md",
+    ),
+    Fact::new(
+        &["cluster/main.tf.json"],
+        "provider",
+        Impact::None,
+        "only Terraform's provider reads these settings",
+        "docs/review.md",
+    ),
+    Fact::new(
+        &["ClusterConfig"],
         "managedNodeGroups.*.desiredCapacity",
         Impact::None,
         "the node group can have more nodes",

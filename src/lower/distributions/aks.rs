@@ -44,6 +44,7 @@ fn configuration(c: &Compilation) -> String {
         "hashicorp/azurerm",
         "~> 4.40",
     );
+    out.provider("azurerm", json!({ "features": {} }));
     out.variable("resource_group", "The resource group in which to create the cluster.");
     out.resource(
         "azurerm_kubernetes_cluster",
@@ -81,6 +82,9 @@ fn cluster(c: &Compilation) -> Value {
         "oidc_issuer_enabled": true, "workload_identity_enabled": true,
         "identity": { "type": "SystemAssigned" }, "network_profile": network(c),
     });
+    if crate::nodes::clouds::has_explicit_settings(&c.design) {
+        value["node_os_upgrade_channel"] = "None".into();
+    }
     if let Some(proxy) = &cluster.proxy {
         let no_proxy = crate::lower::proxy::no_proxy(&c.design);
         value["http_proxy_config"] =
@@ -159,7 +163,7 @@ fn node_pool(c: &Compilation, group: &Group) -> Value {
         "node_labels": group.labels(c),
     });
     set_size(group.nodes, &mut value);
-    let reserved = group.host.capacity == Capacity::Reserved;
+    let reserved = group.capacity == Capacity::Reserved;
     let settings = || json!({ "sysctl_config": { "vm_max_map_count": 262_144 } });
     let comment =
         "To use reserved capacity, set `capacity_reservation_group_id` to your reservation group.";

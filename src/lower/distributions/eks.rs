@@ -4,8 +4,6 @@
 //! capacityReservation), awslabs.github.io/amazon-eks-ami (nodeadm, node.eks.aws/v1alpha1),
 //! docs.aws.amazon.com/eks (EFA on EKS, VPC CNI prefix delegation, network policies).
 
-use std::collections::BTreeSet;
-
 use serde_json::{Value, json};
 
 use super::super::Artifacts;
@@ -18,8 +16,9 @@ use crate::Compilation;
 use crate::design::{
     Capacity, Host, HostId, NodeGroup, NodeGroupKind, Pods, Pool, PoolId, Rdma, StorageWord,
 };
-use crate::nodes::NodeTaint;
 use crate::nodes::registration::Registration;
+use crate::nodes::resources::format_bytes;
+use crate::nodes::{NodeTaint, clouds};
 
 /// Amazon Elastic Kubernetes Service.
 pub struct Eks;
@@ -62,6 +61,8 @@ fn configuration(c: &Compilation) -> Value {
         "kubernetesNetworkConfig",
         cluster.services.map(|range| json!({ "serviceIPv4CIDR": range })),
     );
+    let zones = clouds::eks_zones(&c.design);
+    set(&mut value, "availabilityZones", (!zones.is_empty()).then(|| json!(zones)));
     set(&mut value, "vpc", cluster.pods.as_ref().map(vpc));
     value["iam"] = json!({ "withOIDC": true });
     value["addonsConfig"] = json!({ "autoApplyPodIdentityAssociations": true });
@@ -137,7 +138,7 @@ fn node_group(c: &Compilation, id: PoolId, pool: &Pool, group: &NodeGroup, host:
 
 fn machines(c: &Compilation, pool: &Pool, group: &NodeGroup, host: &Host) -> Value {
     let mut value = json!({ "name": pool.name, "amiFamily": "AmazonLinux2023" });
-    set_instance_type(host, group.group, &mut value);
+    set_instance_type(host, clouds::capacity(&c.design, pool), group.group, &mut value);
     set_size(pool, group, &mut value);
     set(&mut value, "availabilityZones", zones(c, pool));
     value["privateNetworking"] = true.into();
@@ -158,26 +159,26 @@ fn set_size(pool: &Pool, group: &NodeGroup, value: &mut Value) {
 /// Sets the instance type and purchase option. A managed Spot group takes a list of types. No
 /// reservation is named: EC2 uses any open reservation by default, and eksctl creates no placement
 /// group if a reservation is named.
-fn set_instance_type(host: &Host, kind: NodeGroupKind, value: &mut Value) {
+fn set_instance_type(host: &Host, capacity: Capacity, kind: NodeGroupKind, value: &mut Value) {
     let machine = host.system.instance_type.as_deref();
-    let spot = host.capacity == Capacity::Spot;
+    let spot = capacity == Capacity::Spot;
     if spot && kind == NodeGroupKind::Managed {
         value["instanceTypes"] = json!([machine]);
         value["spot"] = true.into();
         return;
     }
-    value["instanceType"] = machine.into();
     if spot {
         value["instancesDistribution"] = json!({
             "instanceTypes": [machine], "onDemandBaseCapacity": 0,
             "onDemandPercentageAboveBaseCapacity": 0
         });
+    } else {
+        value["instanceType"] = machine.into();
     }
 }
 
 fn zones(c: &Compilation, pool: &Pool) -> Option<Value> {
-    let zones = pool.hosts.iter().filter_map(|h| c.design.hosts[*h].zone.as_ref());
-    let zones: BTreeSet<&String> = zones.collect();
+    let zones = clouds::zones(&c.design, pool);
     (!zones.is_empty()).then(|| json!(zones))
 }
 
@@ -195,9 +196,23 @@ const NODEADM_MANAGED_FIELDS: [&str; 5] = [
     "enforceNodeAllocatable",
 ];
 
-/// The kubelet settings that EKS supports. The design's reservations add to the EKS reservations.
+/// Makes the kubelet reserve exactly what the plan subtracts. The pool's cores replace nodeadm's
+/// fraction of a CPU, which would split a core under the static CPU manager.
+fn set_reservations(c: &Compilation, pool: &Pool, settings: &mut Value) {
+    let system = &c.design.hosts[pool.hosts[0]].system;
+    let threads = pool.reserved_cores * system.threads_per_core();
+    let memory = format_bytes(clouds::eks_memory(pool, system));
+
+    settings["systemReserved"]["cpu"] = threads.to_string().into();
+    settings["kubeReserved"] = json!({ "cpu": "0", "memory": memory });
+}
+
+/// The kubelet settings that EKS supports.
 fn node_config(c: &Compilation, pool: PoolId) -> Value {
-    let settings = Kubelet::of(c, pool).settings_without(&NODEADM_MANAGED_FIELDS);
+    let mut settings = Kubelet::of(c, pool).settings_without(&NODEADM_MANAGED_FIELDS);
+    if clouds::has_explicit_settings(&c.design) {
+        set_reservations(c, &c.design.pools[pool], &mut settings);
+    }
     let mut value = json!({
         "apiVersion": "node.eks.aws/v1alpha1", "kind": "NodeConfig",
         "spec": { "kubelet": { "config": settings } }
@@ -218,8 +233,10 @@ fn page(c: &Compilation) -> String {
         cluster`, `eksctl create nodegroup --config-file eksctl.yaml` or `eksctl update addon \
         --config-file eksctl.yaml`. A node group's instance type, labels and NodeConfig are \
         immutable. To change them, create a new group and drain the old group.\n\n- The control \
-        plane needs subnets in at least two availability zones. eksctl selects zones in the region \
-        unless you set `availabilityZones`.\n- The accelerated AmazonLinux2023 AMI includes the \
+        plane needs subnets in at least two availability zones. If the hosts name only one zone, \
+        `availabilityZones` adds another. Zone names differ between accounts, so first run `aws \
+        ec2 describe-availability-zones`. If the added zone is missing, or has the ID use1-az3, \
+        usw1-az2 or cac1-az3, put one host into a second zone of your choice.\n- The accelerated AmazonLinux2023 AMI includes the \
         NVIDIA driver and container toolkit. The GPU Operator skips both and makes the GPUs \
         available to pods. `--install-nvidia-plugin=false` stops eksctl from installing a second \
         device plugin.\n",
@@ -237,7 +254,8 @@ fn page(c: &Compilation) -> String {
     if reserved {
         out += "- Instances with reserved capacity start in any open Capacity Reservation that \
             matches their type and zone. To use a targeted reservation or a Capacity Block, set \
-            `capacityReservation.capacityReservationTarget`.\n";
+            `capacityReservation.capacityReservationTarget`. A Capacity Block also needs \
+            `instanceMarketOptions.marketType: capacity-block`.\n";
     }
     out
 }

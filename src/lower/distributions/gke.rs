@@ -83,11 +83,13 @@ fn cluster(c: &Compilation, rails: usize) -> Value {
     });
     let has_gpus = groups(c).any(|group| group.pool.gpu.is_some());
     let monitoring = || json!({ "enable_components": ["SYSTEM_COMPONENTS", "DCGM"] });
-    set(
-        &mut value,
-        "ip_allocation_policy",
-        cluster.pods.as_ref().map(|pods| ranges(pods, cluster.services)),
-    );
+    let services =
+        cluster.services.filter(|_| crate::nodes::clouds::has_explicit_settings(&c.design));
+    let ranges = match &cluster.pods {
+        Some(pods) => Some(ranges(pods, cluster.services)),
+        None => services.map(|range| json!({ "services_ipv4_cidr_block": range })),
+    };
+    set(&mut value, "ip_allocation_policy", ranges);
     set(&mut value, "monitoring_config", has_gpus.then(monitoring));
     set(&mut value, "enable_multi_networking", (rails > 0).then(|| true.into()));
     value
@@ -166,7 +168,7 @@ fn node_pool(c: &Compilation, group: &Group, rails: usize) -> Value {
         "management": { "auto_repair": true, "auto_upgrade": false },
         "node_config": node_config(c, group),
     });
-    set_size(group.nodes, &mut value);
+    set_size(group.nodes, group.zones(c).len() as i64, &mut value);
     if group.has_placement_group(c) {
         value["placement_policy"] = json!({ "type": "COMPACT" });
     }
@@ -182,12 +184,16 @@ fn on_rails(group: &Group) -> bool {
     group.pool.rdma.as_ref().is_some_and(|r| r.mode == Rdma::Gke)
 }
 
-fn set_size(nodes: &NodeGroup, value: &mut Value) {
-    if nodes.min == nodes.max {
-        value["node_count"] = nodes.max.into();
+/// GKE multiplies a node count by the number of zones. Only the autoscaler's limits are totals.
+/// `zones` is 0 if GKE chooses the zones.
+fn set_size(nodes: &NodeGroup, zones: i64, value: &mut Value) {
+    let per_zone = nodes.min.checked_div(zones).unwrap_or(nodes.min.min(1));
+    if nodes.min == nodes.max && per_zone * zones == nodes.max {
+        value["node_count"] = per_zone.into();
         return;
     }
-    value["initial_node_count"] = nodes.min.into();
+
+    value["initial_node_count"] = per_zone.into();
     value["autoscaling"] = json!({
         "total_min_node_count": nodes.min, "total_max_node_count": nodes.max,
         "location_policy": "ANY"
@@ -221,7 +227,7 @@ fn node_config(c: &Compilation, group: &Group) -> Value {
         "workload_metadata_config": { "mode": "GKE_METADATA" },
     });
     let hyperdisk = GKE_HYPERDISK.iter().any(|family| group.machine().starts_with(family));
-    let reserved = group.host.capacity == Capacity::Reserved;
+    let reserved = group.capacity == Capacity::Reserved;
     let any = || json!({ "consume_reservation_type": "ANY_RESERVATION" });
     set(&mut value, "disk_type", hyperdisk.then(|| "hyperdisk-balanced".into()));
     set(&mut value, "taint", taints(c, group));

@@ -5,6 +5,7 @@ use serde_json::{Map, Value, json};
 
 use crate::Compilation;
 use crate::design::{Capacity, FabricKind, Host, NodeGroup, Pool, PoolId};
+use crate::nodes::clouds;
 use crate::nodes::registration::Registration;
 
 /// A Terraform configuration with input variables and resources.
@@ -23,6 +24,10 @@ impl Configuration {
                 }
             }),
         }
+    }
+
+    pub fn provider(&mut self, name: &str, settings: Value) {
+        self.value["provider"][name] = settings;
     }
 
     /// Adds an input variable that the user must set.
@@ -63,6 +68,7 @@ pub struct Group<'a> {
     pub host: &'a Host,
     /// The node group settings, including its size.
     pub nodes: &'a NodeGroup,
+    pub capacity: Capacity,
 }
 
 /// The design's cloud node pools.
@@ -74,6 +80,7 @@ pub fn groups(c: &Compilation) -> impl Iterator<Item = Group<'_>> {
             pool,
             host: &c.design.hosts[*pool.hosts.first()?],
             nodes: pool.nodes.as_ref()?,
+            capacity: clouds::capacity(&c.design, pool),
         })
     })
 }
@@ -100,7 +107,7 @@ impl Group<'_> {
 
     /// Whether the pool uses spot instances.
     pub fn is_spot(&self) -> bool {
-        self.host.capacity == Capacity::Spot
+        self.capacity == Capacity::Spot
     }
 
     /// The node labels that the provider accepts.
@@ -110,10 +117,6 @@ impl Group<'_> {
 
     /// The zones that contain the pool's hosts.
     pub fn zones(&self, c: &Compilation) -> Vec<String> {
-        let mut zones: Vec<String> =
-            self.pool.hosts.iter().filter_map(|h| c.design.hosts[*h].zone.clone()).collect();
-        zones.sort_unstable();
-        zones.dedup();
-        zones
+        clouds::zones(&c.design, self.pool).into_iter().map(str::to_owned).collect()
     }
 }

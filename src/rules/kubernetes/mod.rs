@@ -2,6 +2,7 @@
 
 pub(super) mod addon_capacity;
 pub(super) mod addon_override;
+mod cloud_provider_limit;
 pub(super) mod cloud_region;
 pub(super) mod invalid_addon;
 pub(super) mod invalid_patch;
@@ -41,4 +42,5 @@ pub static RULES: &[&Rule] = &[
     &weakened_security::RULE,
     &omitted_declaration::RULE,
     &talos_install_disk::RULE,
+    &cloud_provider_limit::RULE,
 ];

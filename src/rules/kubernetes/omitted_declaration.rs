@@ -126,7 +126,7 @@ fn check_node_group(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
         0 => ("has no hosts, so it gets no node group", "declare one host; `min` can stay 0"),
         1 => return None,
         _ => (
-            "gets only the instance type, capacity type and labels of its first host",
+            "gets only one instance type, capacity type and set of labels, but its hosts differ",
             "create one pool for each kind of host",
         ),
     };
