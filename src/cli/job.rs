@@ -54,12 +54,41 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     check_name(&c, id, &name)?;
 
     let mut job = lower::job::run(&c, id, &name)?;
+    lower::job::use_queue_template(&c, id, &mut job);
+    check_claims(arguments, &job)?;
     job.retain(|document| !is_shared(document));
     for document in &mut job {
         adopt_queue_label(&mut document.value);
     }
     detach_from_bundle(&c, id, &mut job);
     print_line(Vec::from_iter(job.iter().map(yaml::document)).join("---\n").trim_end())
+}
+
+/// A run cannot bring its own claim template or ComputeDomain, so the bundle must have them.
+fn check_claims(arguments: &Arguments, job: &[Document]) -> Result<(), String> {
+    let is_claim = |object: &&Value| {
+        matches!(object["kind"].as_str(), Some("ResourceClaimTemplate" | "ComputeDomain"))
+    };
+    let needed = Vec::from_iter(job.iter().map(|document| &document.value).filter(is_claim));
+    if needed.is_empty() || arguments.common.set.is_empty() {
+        return Ok(());
+    }
+
+    let common = CompileArgs { set: Vec::new(), ..arguments.common.clone() };
+    let built = super::options::compile(&single_target(arguments.design.as_deref())?, &common)?;
+    let present =
+        if built.has_errors() { Vec::new() } else { lower::job::documents(lower::lower(&built)) };
+
+    for object in needed {
+        if !present.iter().any(|document| document.value == *object) {
+            return Err(format!(
+                "this run needs a {} that the bundle does not have without `--set`; put these \
+                values into the design or a `--params` file, and apply that bundle first",
+                object["kind"].as_str().unwrap_or_default()
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// The name changes with the job, so that only a changed job starts another run.

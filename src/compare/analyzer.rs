@@ -34,6 +34,7 @@ pub(super) const OLD_BUNDLE: &str = "Old bundle";
 /// The starts of the `object` names of other changes in plan.json.
 pub(super) const HOSTS_OF: &str = "Hosts of ";
 pub(super) const DRIVER_OF: &str = "GPU driver of pool ";
+pub(super) const ALLOCATION_OF: &str = "GPU allocation of pool ";
 pub(super) const RELEASE: &str = "Release ";
 pub(super) const DISKS_OF: &str = "Disks ";
 
@@ -90,6 +91,7 @@ pub(super) fn changes(
         analyzer.setting(&format!("{HOSTS_OF}{subject}"), "hosts", [&hosts.join(", "), ""], fact);
     }
     analyzer.disks();
+    analyzer.allocators();
     for upgrade in super::host_drivers::upgrades(old, new)? {
         analyzer.host_driver(upgrade);
     }
@@ -210,12 +212,23 @@ impl ImpactAnalyzer<'_> {
         }
     }
 
+    fn allocators(&mut self) {
+        for (pool, hosts) in super::allocators::switched(self.before, self.after) {
+            let old = super::allocators::of(self.before, hosts[0]);
+            let new = if old == "dra" { "device_plugin" } else { "dra" };
+            let name = format!("{ALLOCATION_OF}{pool}");
+            let fact = impact::objects::NEW_ALLOCATOR;
+            self.declared_setting(&format!("pool.{pool}"), &name, "allocation", [old, new], fact);
+        }
+    }
+
     fn disks(&mut self) {
         let after = self.after;
         for change in disks::changes([self.old, self.new], [self.before, after]) {
             let name = format!("{DISKS_OF}{} on {}", change.storage, some_of(&change.hosts));
             let [old, new] = [&change.old, &change.new].map(ToString::to_string);
-            self.storage_setting(&change.storage, &name, "disks", [&old, &new], change.fact());
+            let storage = format!("storage.{}", change.storage);
+            self.declared_setting(&storage, &name, "disks", [&old, &new], change.fact());
         }
 
         let Some(ceph) = after.ceph() else { return };
@@ -223,8 +236,8 @@ impl ImpactAnalyzer<'_> {
             disks::crush_moves(self.before, after)
         {
             let name = format!("{DISKS_OF}{}", host.name);
-            self.storage_setting(
-                &ceph.name,
+            self.declared_setting(
+                &format!("storage.{}", ceph.name),
                 &name,
                 "location",
                 [&old, &new],
@@ -233,16 +246,15 @@ impl ImpactAnalyzer<'_> {
         }
     }
 
-    fn storage_setting(
+    fn declared_setting(
         &mut self,
-        storage: &str,
+        declaration: &str,
         name: &str,
         field: &str,
         [old, new]: [&str; 2],
         fact: &'static Fact,
     ) {
-        let declaration = format!("storage.{storage}");
-        let origin = Some((&*declaration, None));
+        let origin = Some((declaration, None));
         let subject =
             Subject { file: "plan.json", object: Some(name), origin, ..Subject::default() };
 

@@ -1,6 +1,7 @@
 //! Compares two bundles at three levels: cluster metrics, object fields and file contents. Also
 //! classifies the impact of each change on a running cluster.
 
+mod allocators;
 mod analyzer;
 mod blocks;
 #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI runs Helm"))]
@@ -125,6 +126,8 @@ pub struct Comparison {
     prerequisites: rollout::Prerequisites,
     #[serde(skip)]
     addon_steps: rollout::AddonSteps,
+    #[serde(skip)]
+    claim_users: Vec<rollout::ClaimUser>,
     /// The servers that stop all old pods before a new pod is ready.
     #[serde(skip)]
     interrupted_servers: Vec<String>,
@@ -273,6 +276,7 @@ impl Comparison {
             moved_cables,
             installed,
             unmirrored: rollout::unmirrored(sides),
+            claim_users: rollout::ClaimUser::of_changed_templates(&self.changes, sides[1]),
             prerequisites: rollout::Prerequisites::added(sides),
             addon_steps: rollout::AddonSteps::between(&self, sides),
             ..self
@@ -321,6 +325,7 @@ fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, Stri
         moved_cables: Vec::new(),
         prerequisites: Default::default(),
         addon_steps: Default::default(),
+        claim_users: Vec::new(),
         interrupted_servers: rollout::interrupted_servers(&changes, new),
         unmirrored: Vec::new(),
         changes,

@@ -16,6 +16,7 @@ use crate::manifests::pods::quantity;
 pub struct Plan {
     #[serde(default)]
     rail_networks: Vec<RailNetwork>,
+    pub(super) dra_devices: Vec<DraDevices>,
     pub cluster: Cluster,
     pub hosts: Vec<Host>,
     pub pools: Vec<Pool>,
@@ -259,6 +260,17 @@ fn is_length(word: &str) -> bool {
 struct RailNetwork {
     path: String,
     pools: Vec<String>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct DraDevices {
+    pub pool: String,
+    pub devices: Vec<DraDevice>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct DraDevice {
+    pub driver: String,
 }
 
 impl Plan {

@@ -103,6 +103,12 @@ impl Defaults {
     /// The files of a cloud state the reservations and node upgrades that the plan assumes.
     pub(crate) const EXPLICIT_CLOUDS: Self = Self::Fifth;
 
+    /// The name of a ResourceClaimTemplate changes with its content, and so do the pods.
+    pub(crate) const NAMED_CLAIMS: Self = Self::Fifth;
+
+    /// In a pool of Kueue, pods outside the queues also request CPUs in proportion to their claims.
+    pub(crate) const COVERED_CLAIMS: Self = Self::Fifth;
+
     /// The generation used for a design without a lock file.
     pub const NEWEST: Self = Self::Fifth;
 

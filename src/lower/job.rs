@@ -1,5 +1,8 @@
 //! Generates one run of a job, with the design's patches and registry mirrors.
 
+use serde_json::Value;
+
+use super::kubernetes::gpu::user_claims::UserClaim;
 use super::object::Document;
 use super::{Artifacts, Content, images, kubernetes, patches};
 use crate::Compilation;
@@ -21,6 +24,38 @@ pub(crate) fn run(c: &Compilation, id: WorkloadId, name: &str) -> Result<Vec<Doc
 
     images::use_mirrors(&mut artifacts, &c.design.cluster.mirrors());
     Ok(documents(artifacts))
+}
+
+/// Replaces the run's ResourceClaimTemplate with an equal template of its queue. The workload's
+/// template in the cluster can be for other parameters.
+pub(crate) fn use_queue_template(c: &Compilation, id: WorkloadId, job: &mut Vec<Document>) {
+    let workload = &c.design.workloads[id];
+    let Some(queue) = workload.queue.map(|id| &c.design.queues[id]) else { return };
+
+    for template in UserClaim::all(&c.design, queue) {
+        let shared = template.document(&kubernetes::Input::new(c), queue).value;
+        let is_equal = |own: &Document| {
+            own.value["spec"] == shared["spec"]
+                && own.value["metadata"]["namespace"] == shared["metadata"]["namespace"]
+        };
+        let Some(index) = job.iter().position(is_equal) else { continue };
+
+        let own = job.remove(index);
+        for document in job.iter_mut() {
+            rename_template(&mut document.value, &own.value["metadata"]["name"], &template.name);
+        }
+    }
+}
+
+fn rename_template(value: &mut Value, old: &Value, new: &str) {
+    if let Some(name) = value.get_mut("resourceClaimTemplateName").filter(|name| *name == old) {
+        *name = new.into();
+    }
+    match value {
+        Value::Object(all) => all.values_mut().for_each(|part| rename_template(part, old, new)),
+        Value::Array(all) => all.iter_mut().for_each(|part| rename_template(part, old, new)),
+        _ => {}
+    }
 }
 
 /// The object under its name in the bundle, by which a patch selects it.

@@ -22,6 +22,7 @@ use crate::topology::racks::Load;
 use crate::topology::storage::planned_figures;
 use crate::topology::{FabricPlan, analysis, materials, path};
 
+mod dra;
 pub(super) mod rails;
 
 /// Writes `plan.json`.
@@ -75,6 +76,8 @@ pub struct Plan<'a> {
     rail_layouts: Vec<rails::RailLayout<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     rail_networks: Vec<rails::RailNetwork<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    dra_devices: Vec<dra::Published<'a>>,
 }
 
 /// The groups of devices that cause an outage. Only the first devices of a group are named.
@@ -420,6 +423,7 @@ fn plan_with(c: &Compilation, single_points_of_failure: Vec<serde_json::Value>) 
         single_points_of_failure,
         rail_layouts: rails::layouts(c),
         rail_networks: rails::networks(c),
+        dra_devices: dra::devices(d),
         gateways: c.design.gateways.iter().map(|entry| gateway(&c.design, entry)).collect(),
         cluster: Cluster {
             name: &d.cluster.name,

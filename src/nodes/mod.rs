@@ -5,6 +5,7 @@ pub mod admission;
 pub mod attributes;
 pub(crate) mod clouds;
 pub(crate) mod defaults;
+pub(crate) mod dra;
 pub(crate) mod filter;
 pub mod levels;
 pub(crate) mod patched;

@@ -9,7 +9,9 @@ use super::resources::{
 use super::{Nodes, gpu_resource, sandbox};
 use crate::base::compact::{IntoMap as _, map_of};
 use crate::design::devices::Gpus;
-use crate::design::{Controller, Design, HostId, Manager, Pool, Scheduler, Workload, WorkloadKind};
+use crate::design::{
+    Controller, Defaults, Design, HostId, Manager, Pool, Scheduler, Workload, WorkloadKind,
+};
 use crate::manifests::pods::Amounts;
 use crate::manifests::{Manifest, Object, Pods};
 
@@ -84,7 +86,12 @@ impl PodShape {
     fn cover_claims(&mut self, design: &Design, pool: &Pool, nodes: &Nodes) {
         let claims = |name: &str| self.requests.contains_key(name) && by_claim(design, pool, name);
         let claims_gpus = claims(gpu_resource(design, pool));
-        let claimed = self.requests.iter().filter(|(name, _)| *name != CHANNELS && claims(name));
+        // A node has one channel. Kueue counts a device plugin's GPUs by itself.
+        let covers_channel = claims_gpus && design.lock.has(Defaults::COVERED_CLAIMS);
+        let claimed = self
+            .requests
+            .iter()
+            .filter(|(name, _)| (covers_channel || *name != CHANNELS) && claims(name));
         let least = claimed.flat_map(|(name, count)| {
             let all = pool.unlike_hosts().iter().filter_map(|host| nodes.allocatable(*host));
             all.filter(move |node| amount(node, name) >= *count).map(move |node| {
@@ -139,7 +146,7 @@ pub fn of_workload(design: &Design, nodes: &Nodes, workload: &Workload) -> Vec<P
         let shape = PodShape::new(controller, &part.name, count_and_gang(part), requests);
         let mut shape =
             PodShape { overhead: overhead.clone(), thousandths: part.cpu_fraction.into(), ..shape };
-        if workload.queue.is_some() && design.cluster.scheduler == Scheduler::Kueue {
+        if is_seen_by_kueue(design, workload) {
             shape.cover_claims(design, pool, nodes);
         }
         if workload.picked_port().is_some()
@@ -151,6 +158,35 @@ pub fn of_workload(design: &Design, nodes: &Nodes, workload: &Workload) -> Vec<P
         Some(shape)
     };
     workload.parts().iter().filter_map(|part| shape(part)).collect()
+}
+
+/// Whether Kueue chooses nodes by the CPUs that a workload's pods leave free.
+fn is_seen_by_kueue(design: &Design, workload: &Workload) -> bool {
+    let has_queue = |pool| design.queues.iter().any(|queue| queue.pools.contains(&pool));
+    let shares_pool = || {
+        design.lock.has(Defaults::COVERED_CLAIMS) && design.pool_of(workload).is_some_and(has_queue)
+    };
+    design.cluster.scheduler == Scheduler::Kueue && (workload.queue.is_some() || shares_pool())
+}
+
+/// The CPU request that a user's own pod needs for its claim. See [`PodShape::cover_claims`].
+pub(crate) fn millicores_for_claim(
+    design: &Design,
+    nodes: &Nodes,
+    pool: &Pool,
+    gpus: i64,
+    rdma: bool,
+) -> i128 {
+    let mut requests = map_of([(gpu_resource(design, pool).to_owned(), i128::from(gpus))]);
+    if rdma {
+        add_rdma(&mut requests, design, pool);
+    }
+
+    let mut shape = PodShape::new(Controller::Job, "", (1, 1), requests);
+    if design.cluster.scheduler == Scheduler::Kueue {
+        shape.cover_claims(design, pool, nodes);
+    }
+    shape.millicores()
 }
 
 /// Returns the total pod count and the gang size.

@@ -84,7 +84,7 @@ fn capacity(design: &Design, pool: &Pool, host: HostId) -> Resources {
     out.extend(gpus(design, pool, host));
     out.extend(rdma(design, pool, host));
     if has_imex(pool) {
-        out.insert(CHANNELS.into(), system.gpus().count() as i128);
+        out.insert(CHANNELS.into(), 1);
     }
     out.extend(pool.resources.iter().map(|(name, amount)| match amount {
         crate::design::Amount::Count(count) => (name.clone(), i128::from(*count)),
@@ -327,7 +327,7 @@ pub fn by_claim(design: &Design, pool: &Pool, name: &str) -> bool {
         || claims_gpus(pool) && name == gpu_resource(design, pool)
 }
 
-fn claims_gpus(pool: &Pool) -> bool {
+pub(crate) fn claims_gpus(pool: &Pool) -> bool {
     pool.gpu.as_ref().is_some_and(|gpu| gpu.allocation == Allocation::Dra)
 }
 

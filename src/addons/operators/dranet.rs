@@ -18,7 +18,7 @@ pub const OPERATOR: Operator = Operator {
     reasons: |_| {
         &[(
             "/args/moveIBInterfaces",
-            "On InfiniBand, pods need only the RDMA device, so IPoIB interfaces stay on the host.",
+            "If false, IPoIB interfaces stay on the host, and claims select them by PCI address.",
         )]
     },
     serves: &[Folder::Network],
@@ -28,10 +28,5 @@ pub const OPERATOR: Operator = Operator {
 };
 
 fn values(c: &Context) -> Value {
-    json!({ "args": { "moveIBInterfaces": !claims_infiniband(c) } })
-}
-
-fn claims_infiniband(c: &Context) -> bool {
-    let claimed = c.design.pools.iter().flat_map(|p| &p.rdma).filter(|r| r.mode == Rdma::Dra);
-    claimed.flat_map(|r| &r.fabrics).any(|f| c.design.fabrics[*f].is_infiniband())
+    json!({ "args": { "moveIBInterfaces": !crate::nodes::dra::keeps_ipoib(c.design) } })
 }

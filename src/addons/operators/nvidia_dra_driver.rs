@@ -22,8 +22,8 @@ pub const OPERATOR: Operator = Operator {
         &[
             (
                 "/nvidiaDriverRoot",
-                "The root of the GPU Operator's driver container, or / if the host image includes \
-                the driver.",
+                "The root of the GPU Operator's driver container, or the driver's prefix in the \
+                host image.",
             ),
             (
                 "/gpuResourcesEnabledOverride",
@@ -68,6 +68,10 @@ fn values(c: &Context) -> Value {
 }
 
 fn driver_root(c: &Context) -> &'static str {
+    // Source: siderolabs/extensions 1.13, nvidia-gpu/nvidia-container-toolkit.
+    if c.design.cluster.distribution == crate::design::Distribution::Talos {
+        return "/usr/local";
+    }
     if c.design.cluster.has_gpu_driver() { "/" } else { "/run/nvidia/driver" }
 }
 

@@ -11,6 +11,14 @@ pub const FILES: &Fact = &Fact::new(
     "docs/review.md",
 );
 
+pub const NEW_ALLOCATOR: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::Drain,
+    "all GPU pods must stop at once, because the new allocator does not know which GPUs are in use",
+    "docs/review.md",
+);
+
 pub const FACTS: &[Fact] = &[
     Fact::new(
         &["RuntimeClass"],
@@ -30,7 +38,7 @@ pub const FACTS: &[Fact] = &[
         &["ResourceClaimTemplate", "ComputeDomain"],
         "spec",
         Impact::Recreate,
-        "claims are created from this spec once and are not updated",
+        "claims are created from this spec once and are not updated, so their pods must restart",
         "https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/\
         resource-claim-template-v1/",
     ),

@@ -5,6 +5,7 @@
 
 mod addons;
 mod batches;
+mod claims;
 mod gpus;
 mod hosts;
 mod markdown;
@@ -25,6 +26,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
+pub(super) use claims::ClaimUser;
 pub use markdown::markdown;
 pub(super) use network::moved_cables;
 pub(super) use platforms::unmirrored;
@@ -284,6 +286,7 @@ impl<'a> Rollout<'a> {
             self.start_maintenance(),
             self.disks(),
             self.upgrade(),
+            self.stop_gpu_pods(),
             before_hosts,
             self.end_maintenance(),
             self.replacement(),

@@ -176,7 +176,10 @@ impl<'a> Rollout<'a> {
 
         // The ClusterPolicy is not ready while a driver pod is outdated. A late gateway can be
         // missing.
-        if late.is_empty() && !changes.iter().copied().any(restarts_driver) {
+        if late.is_empty()
+            && self.hosts_with_new_allocator().is_empty()
+            && !changes.iter().copied().any(restarts_driver)
+        {
             task.checks.push(self.ready(" --only infrastructure"));
             if self.has_maintenance() {
                 task.checks.push(self.run_ready(" --only devices"));
@@ -271,19 +274,25 @@ impl<'a> Rollout<'a> {
         let in_place = select(changes.clone(), |change| !is_renamed(change));
         task.actions.extend(save_data(&in_place));
 
-        let mut deletions = Vec::new();
+        let claim_users = &self.comparison.claim_users;
+        let mut deletions = self.delete_old_gpu_servers();
         for change in in_place {
             if matches!(change.impact, Impact::Recreate | Impact::JobRestart) {
                 deletions.extend(self.last_checkpoint(change));
                 deletions.extend(delete(change));
             }
         }
+        deletions.extend(claim_users.iter().filter_map(super::ClaimUser::deletion));
+
         if self.has_gitops() && !changes.is_empty() {
             task.actions.extend(self.push_and_delete(deletions));
         } else {
             task.actions.extend(deletions);
             task.actions.extend(self.apply_workloads(&changes));
         }
+
+        task.actions.extend(claim_users.iter().filter_map(super::ClaimUser::restart));
+        self.resume_gpu_pods(&mut task);
 
         // ready.sh also waits for the routes, which need the gateways.
         let has_gateways = self.late_gateway_changes().is_empty();

@@ -84,7 +84,10 @@ impl Rollout<'_> {
     }
 
     pub(super) fn platform(&self) -> Task {
-        let changes = self.changes(&[Stage::Platform]);
+        let mut changes = self.changes(&[Stage::Platform]);
+        if self.after.cluster.is_cloud() {
+            changes.extend(self.changes(&[Stage::Allocation]));
+        }
         let mut task = Task::new("The platform's configuration", &changes);
         let text = match self.after.cluster.is_cloud() {
             true => {

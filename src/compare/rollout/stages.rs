@@ -19,6 +19,8 @@ pub(super) enum Stage {
     HostDriver,
     /// The number or the location of a storage's disks.
     Disks,
+    /// A switch between the GPU device plugin and DRA.
+    Allocation,
     Operators,
     /// The objects in `kubernetes/`, except the workloads.
     Objects,
@@ -66,6 +68,9 @@ impl Stage {
         // Later steps move etcd members and replicas.
         if name.starts_with(analyzer::HOSTS_OF) {
             return None;
+        }
+        if name.starts_with(analyzer::ALLOCATION_OF) {
+            return Some(Self::Allocation);
         }
         if name.starts_with(analyzer::DISKS_OF) {
             return Some(Self::Disks);

@@ -1,5 +1,6 @@
 //! Generates `users/`: the login script, and a page for the users of each queue.
 
+mod claims;
 mod shell;
 
 use std::collections::BTreeMap;
@@ -100,6 +101,7 @@ fn page(c: &Compilation, queue: &Queue, workloads: &[&Workload]) -> String {
     if c.design.cluster.scheduler == Scheduler::Kueue {
         out += "\nIf a job waits, `kubectl describe workloads` gives the reason.\n";
     }
+    out.extend(claims::section(c, queue));
     out += &own_secrets(c, queue);
     out.extend(shell::section(&Input::new(c), queue));
     workloads.iter().filter(|workload| workload.is_template()).for_each(|w| out += &template(w));

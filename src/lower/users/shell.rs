@@ -5,8 +5,9 @@ use serde_json::{Value, json};
 use crate::design::{PodSecurity, PoolId, Queue, Scheduler};
 use crate::lower::kubernetes::Input;
 use crate::lower::kubernetes::admission::defaults;
+use crate::lower::kubernetes::gpu::user_claims::UserClaim;
 use crate::lower::kubernetes::scheduling::{QUEUE_LABEL, TIME_LIMIT_LABEL};
-use crate::nodes::resources::{by_claim, format_bytes, gpus};
+use crate::nodes::resources::{format_bytes, gpus};
 use crate::nodes::{runtime, selector};
 use crate::objects::kinds::tolerations;
 use crate::objects::yaml;
@@ -16,7 +17,7 @@ const IMAGE: &str = "docker.io/library/ubuntu:24.04";
 /// A forgotten shell frees its GPU after this time, unless the queue's limit is shorter.
 const SECONDS: i128 = 4 * 3600;
 
-/// `None` if the queue has no GPU that a pod can request as a resource.
+/// `None` if the queue has no GPU.
 pub(super) fn section(input: &Input, queue: &Queue) -> Option<String> {
     let job = queue.pools.iter().find_map(|pool| job(input, queue, *pool))?;
     Some(format!(
@@ -52,14 +53,24 @@ fn pod(input: &Input, queue: &Queue, id: PoolId, seconds: &str) -> Option<Value>
     let design = input.design();
     let pool = &design.pools[id];
     let host = *pool.hosts.first()?;
-    let gpu = gpus(design, pool, host).into_keys().find(|name| !by_claim(design, pool, name))?;
+    let gpu = gpus(design, pool, host).into_keys().next()?;
+    let mut templates = UserClaim::all(design, queue).into_iter();
+    let template = templates.find(|own| own.pool == id && own.claim.gpus == 1);
 
     // Pinned CPUs need a whole core.
     let cpus = design.hosts[host].system.threads_per_core();
-    let limits = json!({ "cpu": cpus, "memory": format_bytes(defaults::memory(queue)), gpu: 1 });
+    let memory = format_bytes(defaults::memory(queue));
+    let resources = match &template {
+        Some(template) => {
+            let cpus = super::claims::least_cpus(input.compilation, template).max(cpus as u128);
+            json!({ "limits": { "cpu": cpus, "memory": memory }, "claims": [{ "name": "gpu" }] })
+        }
+        None => json!({ "limits": { "cpu": cpus, "memory": memory, gpu: 1 } }),
+    };
+
     let mut container = json!({
         "name": "shell", "image": IMAGE, "command": ["sleep", seconds],
-        "resources": { "limits": limits }
+        "resources": resources
     });
     if design.cluster.pod_security == PodSecurity::Restricted {
         container["securityContext"] = json!({
@@ -69,6 +80,10 @@ fn pod(input: &Input, queue: &Queue, id: PoolId, seconds: &str) -> Option<Value>
     }
 
     let mut pod = json!({ "restartPolicy": "Never", "containers": [container] });
+    if let Some(UserClaim { name, .. }) = template {
+        pod["resourceClaims"] = json!([{ "name": "gpu", "resourceClaimTemplateName": name }]);
+    }
+
     let class = runtime::class(design, pool);
     if class.is_none() || queue.pools.len() > 1 {
         pod["nodeSelector"] = json!(selector(design, pool));

@@ -102,6 +102,7 @@ parts! {
         #[serde(flatten)]
         operand: Operand,
         driver: Option<ValidatedPart>,
+        plugin: Option<ValidatedPart>,
     }
     ValidatedPart { env: Vec<Variable> }
     Variable { name: &'static str, value: &'static str }

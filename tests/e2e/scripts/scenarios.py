@@ -166,6 +166,7 @@ OPERATE = [
     operate("checkpoints 90 c"),
     operate("drain c"),
     operate("detach c"),
+    operate("release-gpus c"),
     operate("blocks"),
     operate("fence c", "mark down-c"),
     operate("rebooted c", "mark drained"),

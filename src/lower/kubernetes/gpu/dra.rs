@@ -3,8 +3,6 @@
 //! DeviceClasses. Source: kubernetes-sigs/dra-driver-nvidia-gpu 0.4 (device classes, attributes,
 //! ComputeDomain v1beta1).
 
-use std::sync::Arc;
-
 use k8s_openapi::api::core::v1::{PodResourceClaim, ResourceClaim};
 use k8s_openapi::api::resource::v1::{
     DeviceClaim, DeviceConstraint, DeviceRequest, ExactDeviceRequest, ResourceClaimSpec,
@@ -18,9 +16,10 @@ use super::super::super::kinds::nvidia::{
 use super::super::super::{Artifacts, object::Document};
 use super::super::Input;
 use super::super::dra::{PORTS, cel_selector};
-use super::super::rdma::ports_of;
 use super::{for_operator, pools_using};
-use crate::design::{Allocation, Gpu, Pool, Rdma, Workload};
+use crate::design::{Allocation, Defaults, Design, Pool, Workload};
+use crate::nodes::dra::{Claim, ClaimedRail, PCIE_ROOT, PORT_DRIVER, PortChoice};
+use crate::nodes::resources::gpu_class;
 
 /// The DeviceClass for whole GPUs, provided by the DRA driver.
 pub const GPUS: &str = crate::nodes::resources::GPU_CLASS;
@@ -60,7 +59,7 @@ fn named(name: &str, request: ExactDeviceRequest) -> DeviceRequest {
     DeviceRequest { name: name.to_owned(), exactly: Some(request), ..Default::default() }
 }
 
-fn template(devices: DeviceClaim) -> ResourceClaimTemplate {
+pub(super) fn template(devices: DeviceClaim) -> ResourceClaimTemplate {
     let spec = ResourceClaimSpec { devices: Some(devices) };
     ResourceClaimTemplate {
         spec: ResourceClaimTemplateSpec { metadata: None, spec },
@@ -84,7 +83,11 @@ impl Claims {
     }
 
     fn add_devices(&mut self, input: &Input, workload: &Workload, devices: DeviceClaim) {
-        let name = format!("{}-devices", workload.name);
+        let mut name = format!("{}-devices", workload.name);
+        if input.design().lock.has(Defaults::NAMED_CLAIMS) {
+            let content = serde_json::to_vec(&devices).unwrap_or_default();
+            name += &format!("-{:08x}", xxhash_rust::xxh3::xxh3_64(&content) >> 32);
+        }
         let document = input
             .maker
             .namespaced(&workload.at, &workload.namespace, &name, template(devices))
@@ -124,8 +127,8 @@ impl Claims {
 /// Builds a workload's claims for GPUs, rail ports and an NVLink domain channel.
 pub fn claims(input: &Input, workload: &Workload, pool: &Pool) -> Claims {
     let mut out = Claims::default();
-    if let Some(devices) = devices(input, workload, pool) {
-        out.add_devices(input, workload, devices);
+    if let Some(claim) = Claim::of(input.design(), pool, workload.gpus, workload.rdma) {
+        out.add_devices(input, workload, devices(input.design(), pool, &claim));
     }
     if spans_hosts(workload, pool) {
         out.add_channel(input, workload);
@@ -138,59 +141,57 @@ fn spans_hosts(workload: &Workload, pool: &Pool) -> bool {
     pool.gpu.as_ref().is_some_and(|gpu| gpu.imex) && workload.nodes > 1 && workload.gpus > 0
 }
 
-/// The GPUs and ports that a pod claims, if it claims any.
-fn devices(input: &Input, workload: &Workload, pool: &Pool) -> Option<DeviceClaim> {
-    let gpus = claimed_gpus(workload, pool);
-    let ports = claimed_ports(input, workload, pool);
-    // A pod that uses only some of a node's GPUs must not get a port on the other CPU socket. A pod
-    // that uses all GPUs gets all ports.
-    if gpus > 0 && (gpus as usize) < ports.len() {
-        return Some(pcie_aligned_pairs(input, pool, gpus));
+pub(super) fn devices(design: &Design, pool: &Pool, claim: &Claim) -> DeviceClaim {
+    let gpus = |count| exact_request(gpu_class(design, pool), count, product_selector(claim));
+    let ports = |count, rails| exact_request(PORTS, count, Some(rail_selector(claim, rails)));
+
+    let mut requests = Vec::new();
+    let mut constraints = Vec::new();
+    match claim.ports {
+        PortChoice::EveryRail => {
+            requests.extend((claim.gpus > 0).then(|| named("gpus", gpus(claim.gpus))));
+            for rail in &claim.rails {
+                requests.push(named(&rail.name, ports(1, std::slice::from_ref(rail))));
+            }
+        }
+        PortChoice::Paired => {
+            for index in 0..claim.gpus {
+                requests.push(named(&format!("gpu{index}"), gpus(1)));
+                requests.push(named(&format!("port{index}"), ports(1, &claim.rails)));
+                constraints.push(on_one_pcie_root(index));
+            }
+        }
+        PortChoice::Any => {
+            requests.push(named("gpus", gpus(claim.gpus)));
+            requests.push(named("ports", ports(claim.gpus, &claim.rails)));
+        }
     }
-    let requests = non_empty(requests(input, pool, gpus, &ports))?;
-    Some(DeviceClaim { requests: Some(requests), ..Default::default() })
-}
-
-/// One request for all GPUs, and one request per port, selected by interface name.
-fn requests(input: &Input, pool: &Pool, gpus: i64, ports: &[Rail]) -> Vec<DeviceRequest> {
-    let gpus = (gpus > 0).then(|| named("gpus", gpu_request(input, pool, gpus)));
-    gpus.into_iter().chain(ports.iter().map(port_request)).collect()
-}
-
-fn claimed_gpus(workload: &Workload, pool: &Pool) -> i64 {
-    let claimed = pool.gpu.as_ref().is_some_and(|gpu| gpu.allocation == Allocation::Dra);
-    if claimed { workload.gpus } else { 0 }
-}
-
-fn claimed_ports(input: &Input, workload: &Workload, pool: &Pool) -> Vec<Rail> {
-    let claimed = workload.rdma && pool.rdma.as_ref().is_some_and(|r| r.mode == Rdma::Dra);
-    if claimed { rails(input, pool) } else { Vec::new() }
-}
-
-/// Requests pairs of a GPU and a port on the same PCIe root. The scheduler chooses the GPUs.
-fn pcie_aligned_pairs(input: &Input, pool: &Pool, gpus: i64) -> DeviceClaim {
-    let requests = (0..gpus).flat_map(|i| gpu_and_port(input, pool, i)).collect();
-    let constraints = (0..gpus).map(on_one_pcie_root).collect();
-    DeviceClaim { requests: Some(requests), constraints: Some(constraints), ..Default::default() }
-}
-
-fn gpu_and_port(input: &Input, pool: &Pool, i: i64) -> [DeviceRequest; 2] {
-    let gpu = named(&format!("gpu{i}"), gpu_request(input, pool, 1));
-    let port = named(&format!("port{i}"), exact_request(PORTS, 1, None));
-    [gpu, port]
+    DeviceClaim {
+        requests: Some(requests),
+        constraints: non_empty(constraints),
+        ..Default::default()
+    }
 }
 
 fn on_one_pcie_root(i: i64) -> DeviceConstraint {
     DeviceConstraint {
         requests: Some(vec![format!("gpu{i}"), format!("port{i}")]),
-        match_attribute: Some("resource.kubernetes.io/pcieRoot".into()),
+        match_attribute: Some(PCIE_ROOT.into()),
         ..Default::default()
     }
 }
 
-fn port_request((name, interface): &Rail) -> DeviceRequest {
-    let selector = format!("device.attributes[\"dra.net\"].ifName == \"{interface}\"");
-    named(name, exact_request(PORTS, 1, Some(selector)))
+/// Reading an attribute that any device of the class lacks would fail the whole claim.
+fn rail_selector(claim: &Claim, rails: &[ClaimedRail]) -> String {
+    let attributes = format!("device.attributes[\"{PORT_DRIVER}\"]");
+    let name = claim.attribute;
+    let values = cel_list(rails.iter().map(|rail| rail.value));
+    format!("\"{name}\" in {attributes} && {attributes}.{name} in {values}")
+}
+
+fn cel_list<'a>(strings: impl Iterator<Item = &'a str>) -> String {
+    let quoted = strings.map(|text| serde_json::Value::from(text).to_string());
+    format!("[{}]", Vec::from_iter(quoted).join(", "))
 }
 
 /// The ComputeDomain that connects a workload's nodes over NVLink. The DRA driver creates the claim
@@ -217,14 +218,6 @@ fn explain_domain(domain: Document) -> Document {
         .because("/spec/channel/resourceClaimTemplate", "The DRA driver creates this template.")
 }
 
-/// A rail name and the name of the host interface on that rail.
-type Rail = (String, String);
-
-fn rails(input: &Input, pool: &Pool) -> Vec<Rail> {
-    let d = input.design();
-    ports_of(d, pool).iter().map(|port| (port.name(), port.interface(d))).collect()
-}
-
 /// A request for `count` devices of a class, optionally filtered by a CEL expression.
 fn exact_request(class: &str, count: i64, expression: Option<String>) -> ExactDeviceRequest {
     ExactDeviceRequest {
@@ -236,22 +229,12 @@ fn exact_request(class: &str, count: i64, expression: Option<String>) -> ExactDe
     }
 }
 
-/// A request that matches only the pool's GPU model.
-fn gpu_request(input: &Input, pool: &Pool, count: i64) -> ExactDeviceRequest {
-    let model = pool.hosts.first().and_then(|h| input.design().hosts[*h].system.gpu_model());
-    let class = crate::nodes::resources::gpu_class(input.design(), pool);
-    exact_request(class, count, model.filter(|_| class == GPUS).and_then(model_selector))
-}
-
 /// A CEL expression that matches a GPU model. The DRA driver reports the product name with spaces,
 /// but the hardware library stores the node label value, which uses `-`.
-fn model_selector(model: &Arc<Gpu>) -> Option<String> {
-    let names: Vec<String> =
-        model.product_label.iter().map(|label| format!("\"{label}\"")).collect();
-    (!names.is_empty()).then(|| {
-        format!(
-            "device.attributes[\"{GPUS}\"].productName.replace(\" \", \"-\") in [{}]",
-            names.join(", ")
-        )
-    })
+fn product_selector(claim: &Claim) -> Option<String> {
+    if claim.products.is_empty() {
+        return None;
+    }
+    let names = cel_list(claim.products.iter().copied());
+    Some(format!("device.attributes[\"{GPUS}\"].productName.replace(\" \", \"-\") in {names}"))
 }

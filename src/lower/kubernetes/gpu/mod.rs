@@ -9,6 +9,7 @@ mod modules;
 mod nvidia;
 mod plugin;
 pub mod runtime;
+pub(crate) mod user_claims;
 
 pub use dra::{Claims, claims};
 pub use modules::{ANY_TOPOLOGY, Modules};
@@ -25,6 +26,7 @@ use crate::design::{Allocation, Design, Existing, GpuVendor, Origin, Pool, PoolG
 pub fn lower(input: &Input, artifacts: &mut Artifacts) {
     artifacts.objects("kubernetes/runtime/runtimeclasses.yaml", runtime::classes(input));
     dra::lower(input, artifacts);
+    user_claims::lower(input, artifacts);
     if !input.has(Existing::GpuOperator) {
         nvidia::lower(input, artifacts);
         amd::lower(input, artifacts);

@@ -117,6 +117,13 @@ const TALOS_DRIVER: [Variable; 3] = [
     Variable { name: "NVIDIA_DRIVER_ROOT", value: "/" },
     Variable { name: "DISABLE_DEV_CHAR_SYMLINK_CREATION", value: "true" },
 ];
+/// The validator would wait for `nvidia.com/gpu` on DRA nodes, and has no switch per node. These
+/// variables make it repeat its previous step instead. ready.sh counts the GPUs of each node.
+/// Source: NVIDIA/gpu-operator 26.7.0, `TransformValidatorComponent`.
+const WITHOUT_PLUGIN_TEST: [Variable; 2] = [
+    Variable { name: "COMPONENT", value: "cuda" },
+    Variable { name: "WITH_WORKLOAD", value: "false" },
+];
 /// Device plugin variables that expose GPUs to containers on Talos.
 const TALOS_PLUGIN: [Variable; 2] = [
     Variable { name: "DEVICE_LIST_STRATEGY", value: "cdi-annotations" },
@@ -237,7 +244,11 @@ impl<'a> Policy<'a> {
     }
 
     fn validator(&self) -> Validator {
+        let allocations = [Allocation::Dra, Allocation::DevicePlugin];
+        let has_both =
+            allocations.iter().all(|own| self.pools.iter().any(|(.., gpu)| gpu.allocation == *own));
         Validator {
+            plugin: has_both.then(|| ValidatedPart { env: WITHOUT_PLUGIN_TEST.to_vec() }),
             operand: Operand::always(versions::VALIDATOR),
             driver: self.is_on_talos().then(|| ValidatedPart { env: TALOS_DRIVER.to_vec() }),
         }

@@ -1,0 +1,119 @@
+//! Stops the pods whose devices were allocated in a way that no longer applies.
+
+use super::super::plan::Host;
+use super::super::{Change, Impact, Side, allocators, objects};
+use super::objects::{delete, is_renamed};
+use super::stages::Stage;
+use super::{Action, Rollout, Task, listed_names, names, select};
+use crate::base::escape::shell_word;
+use crate::manifests::kinds;
+
+/// A controller whose ResourceClaimTemplate changes under the same name.
+#[derive(Debug)]
+pub(in crate::compare) struct ClaimUser {
+    /// Its name for kubectl.
+    arguments: String,
+    can_restart: bool,
+}
+
+impl ClaimUser {
+    pub fn of_changed_templates(changes: &[Change], new: &Side) -> Vec<Self> {
+        let mut users = Vec::new();
+        for change in changes {
+            let is_replaced = change.name().starts_with("ResourceClaimTemplate ")
+                && change.impact == Impact::Recreate
+                && !is_renamed(change);
+            if !is_replaced || !change.file.starts_with("kubernetes/workloads/") {
+                continue;
+            }
+
+            let template = change.name().rsplit(['/', ' ']).next().unwrap_or_default();
+            let reference = format!("\"resourceClaimTemplateName\":\"{template}\"");
+            let text = new.read(&change.file).unwrap_or_default();
+            let mut all = objects::Objects::default();
+            all.extend(objects::read(&change.file, &text, "").unwrap_or_default());
+
+            // The pod template of a TrainJob is in its runtime.
+            for object in all.0.values().map(|object| &object.value) {
+                if object["kind"] == "TrainJob" || object.to_string().contains(&reference) {
+                    users.extend(Self::new(object));
+                }
+            }
+        }
+        users
+    }
+
+    fn new(object: &serde_json::Value) -> Option<Self> {
+        let (group, _) = object["apiVersion"].as_str()?.split_once('/')?;
+        let kind = object["kind"].as_str()?.to_lowercase();
+        let name = format!("{kind}.{group}/{}", object["metadata"]["name"].as_str()?);
+        let namespace = shell_word(object["metadata"]["namespace"].as_str()?);
+
+        let arguments = format!("{} -n {namespace}", shell_word(&name));
+        Some(Self { arguments, can_restart: group == "apps" })
+    }
+
+    /// The command before the new template is applied.
+    pub(super) fn deletion(&self) -> Option<Action> {
+        let command = format!("kubectl delete {} --ignore-not-found", self.arguments);
+        (!self.can_restart).then_some(Action::Run(command))
+    }
+
+    /// The command after the new template is applied.
+    pub(super) fn restart(&self) -> Option<Action> {
+        self.can_restart.then(|| Action::Run(format!("kubectl rollout restart {}", self.arguments)))
+    }
+}
+
+impl<'a> Rollout<'a> {
+    pub(super) fn hosts_with_new_allocator(&self) -> Vec<&'a Host> {
+        let switched = allocators::switched(self.before, self.after);
+        let switched = names(&Vec::from_iter(switched.into_values().flatten()));
+        select(self.staying.iter().copied(), |host| switched.contains(&*host.name))
+    }
+
+    /// The nodes stay cordoned until [`Self::resume_gpu_pods`].
+    pub(super) fn stop_gpu_pods(&self) -> Task {
+        let changes = self.changes(&[Stage::Allocation]);
+        let mut task = Task::new("Stop the GPU pods before their allocator changes", &changes);
+        let hosts = self.hosts_with_new_allocator();
+        if hosts.is_empty() {
+            return task;
+        }
+
+        task.note("Outage: these hosts run no GPU pod until the workloads are applied.");
+        task.actions.extend(self.checkpoints(&hosts));
+        task.actions.push(Action::operate("release-gpus", &hosts));
+        task
+    }
+
+    /// A rolling update would start pods of the old template when the nodes return.
+    pub(super) fn delete_old_gpu_servers(&self) -> Vec<Action> {
+        let hosts = names(&self.hosts_with_new_allocator());
+        let is_stopped = |name: &String| {
+            let mut workloads = self.before.workloads.iter();
+            workloads.any(|own| own.name == *name && !own.candidates().is_disjoint(&hosts))
+        };
+
+        let servers = select(self.changes(&[Stage::Workloads]), |change| {
+            [kinds::DEPLOYMENT, kinds::STATEFUL_SET, kinds::LEADER_WORKER_SET]
+                .into_iter()
+                .any(|kind| change.is(kind))
+                && change.touches.workloads.iter().any(is_stopped)
+        });
+        servers.into_iter().filter_map(delete).collect()
+    }
+
+    pub(super) fn resume_gpu_pods(&self, task: &mut Task) {
+        let hosts = self.hosts_with_new_allocator();
+        if hosts.is_empty() {
+            return;
+        }
+
+        if !self.before.queues.is_empty() {
+            let text = "delete the users' own jobs that still request GPUs in the old way for:";
+            task.ask_for(text, listed_names(&hosts));
+        }
+        task.actions.push(Action::operate("uncordon", &hosts));
+    }
+}
