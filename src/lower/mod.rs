@@ -21,6 +21,7 @@ mod readme;
 mod references;
 mod secrets;
 mod storage;
+mod unexecuted;
 mod users;
 
 use std::collections::BTreeMap;

@@ -46,6 +46,7 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
     write_prerequisites(c, &mut out);
     out += &super::connectivity::prerequisites(c);
     out += &super::secrets::prerequisites(&c.design);
+    out.extend(super::unexecuted::section(&c.design, artifacts));
     write_suppressions(c, &mut out);
     artifacts.text("README.md", out);
 }

@@ -8,7 +8,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::common::*;
 
-fn digest(text: &str) -> String {
+pub fn digest(text: &str) -> String {
     let mut hash = Sha256::new();
     for line in text.lines().filter(|line| !line.trim_start().starts_with('#')) {
         hash.update(format!("{line}\n"));

@@ -9,6 +9,7 @@
 #                                NAMESPACE/PREFIX in place of the hosts selects pods by name.
 #   drain HOST...                Cordon and drain the nodes, also if they are down.
 #   detach HOST...               Cordon the nodes, and delete their pods that have a secondary network.
+#   release-gpus HOST...         Cordon the nodes, and delete their pods that have a GPU or a claim, except DaemonSets.
 #   blocks                       Wait until nv-ipam has given each node a block of the current size.
 #   fence HOST                   If the node is down and you confirm that it is off, release its pods and volumes.
 #   rebooted HOST...             Wait until the drained nodes have rebooted and are Ready.
@@ -690,28 +691,42 @@ attached_pods() {
   echo "$all" | awk '$1 == "pod" && NF > 2 { print $2 }'
 }
 
-is_detached() {
-  pods=$(attached_pods "$1")
-  [ -z "$pods" ] || not_yet "$1 still has these attached pods (remove their DaemonSet, if they have one): $pods"
+# Prints NAMESPACE/NAME for each pod of a host that has a GPU from either allocator.
+gpu_pods() {
+  all=$(rows '{"pod "}{.metadata.namespace}/{.metadata.name} owner={.metadata.ownerReferences[0].kind} {.spec.resourceClaims} {..limits}' \
+    pods --all-namespaces --field-selector "spec.nodeName=$1,status.phase!=Succeeded,status.phase!=Failed")
+  echo "$all" | awk '$1 == "pod" && $3 != "owner=DaemonSet" && /"resourceClaim|\/(gpu|mig-)[^" ]*":/ { print $2 }'
 }
 
-# All attached pods must be down at once, which an eviction under a PodDisruptionBudget would never allow.
-do_detach() {
+# has_none LIST HOST
+has_none() {
+  pods=$("$1" "$2")
+  [ -z "$pods" ] || not_yet "$2 still has these pods (remove their DaemonSet, if they have one): $pods"
+}
+
+# stop_pods LIST HOST...: all pods that the function LIST prints must be down at once, which an
+# eviction under a PodDisruptionBudget would never allow.
+stop_pods() {
+  list=$1
+  shift
   for host; do
     mark_drained "$host"
   done
   k cordon "$@"
 
   for host; do
-    pods=$(attached_pods "$host")
+    pods=$("$list" "$host")
     for pod in $pods; do
       k -n "${pod%/*}" delete pod "${pod#*/}" --ignore-not-found --wait=false
     done
   done
   for host; do
-    await is_detached "$host"
+    await has_none "$list" "$host"
   done
 }
+
+do_detach() { stop_pods attached_pods "$@"; }
+do_release_gpus() { stop_pods gpu_pods "$@"; }
 
 # Prints the last 16 bits of an address.
 low_bits() {

@@ -6,6 +6,9 @@ metadata:
   version: "1.36"
 kubernetesNetworkConfig:
   serviceIPv4CIDR: 172.20.0.0/16
+availabilityZones:
+- us-east-2a
+- us-east-2b
 vpc:
   # Pods get their IP addresses from the VPC, in blocks of 16.
   cidr: 10.0.0.0/16
@@ -74,6 +77,9 @@ managedNodeGroups:
           containerLogMaxFiles: 5
           shutdownGracePeriod: 180s
           shutdownGracePeriodCriticalPods: 60s
+          kubeReserved:
+            cpu: "0"
+            memory: 1465Mi
 - name: training
   amiFamily: AmazonLinux2023
   instanceType: p5.48xlarge
@@ -113,3 +119,6 @@ managedNodeGroups:
           containerLogMaxFiles: 5
           shutdownGracePeriod: 180s
           shutdownGracePeriodCriticalPods: 60s
+          kubeReserved:
+            cpu: "0"
+            memory: 1355Mi

@@ -30,11 +30,11 @@ spec:
       - name: cpu
         nominalQuota: "1504"
       - name: ephemeral-storage
-        nominalQuota: 3528Gi
+        nominalQuota: 3520Gi
       - name: hugepages-2Mi
         nominalQuota: 82048Mi
       - name: memory
-        nominalQuota: 16326048Mi
+        nominalQuota: 16315208Mi
       - name: nvidia.com/gpu
         nominalQuota: "64"
       - name: vpc.amazonaws.com/efa
