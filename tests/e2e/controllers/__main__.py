@@ -21,6 +21,7 @@ import security_model
 import service_accounts
 import students
 import user_rights
+from dra import suite as dra_suite
 from jobs import suite
 
 from runner import EXAMPLES, aic, build, examples, main
@@ -179,5 +180,6 @@ main(
         "pending": pending.test,
         **parts,
         **suite.TESTS,
+        **dra_suite.TESTS,
     }
 )

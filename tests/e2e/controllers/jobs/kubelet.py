@@ -11,7 +11,8 @@ pods = {}
 addresses = (f"10.244.{number // 250}.{number % 250 + 1}" for number in itertools.count())
 
 
-def run():
+def run(is_starting=lambda _: False):
+    """A pod stays pending while `is_starting` is true for it."""
     for event in api.watch("v1", "Pod"):
         pod = event["object"]
         if event["type"] == "DELETED":
@@ -19,7 +20,7 @@ def run():
             continue
 
         pods[pod["metadata"]["uid"]] = pod
-        if "nodeName" in pod["spec"]:
+        if "nodeName" in pod["spec"] and not is_starting(pod):
             advance(pod)
 
 
