@@ -76,7 +76,7 @@ impl Scenario {
             "use std
 cluster c {{ kubernetes = \"1.35\", distribution = {distribution}, scheduler = {scheduler}, \
 dns = 192.0.2.53 }}
-system box : server_4u {{ disk data : nvme_1920, /*box*/ }}
+system box : server_4u {{ disk data : nvme_3840, /*box*/ }}
 host node[{hosts}] : box {{ gpu = {model}, gpus = {gpus} }}
 host {name}[3] : workstation {{ /*control*/ }}
 host pve[3] : server_4u {{ memory = 1TiB }}

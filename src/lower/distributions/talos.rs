@@ -254,7 +254,7 @@ fn pool_patch(c: &Compilation, id: PoolId, pool: &Pool) -> Document {
     };
     let comment = format!(
         "Apply to pool `{}` with `talosctl gen config … {role} @patch.yaml`. For running machines, \
-        use `talosctl patch machineconfig`.",
+        follow hosts/README.md.",
         pool.name
     );
     let value = json!({ "machine": pool_machine(c, id, pool) });
@@ -560,7 +560,8 @@ fn page_header(c: &Compilation) -> String {
         upload the pool's `schematic.yaml` to factory.talos.dev and use the returned ID in the \
         installer image name below.\n\nThe commands write secrets, so run them in a private copy \
         of the bundle. Back up the secrets file in your secret store.\n\n```sh\numask 077 && cp -R \
-        . ~/talos-setup && cd ~/talos-setup\ntalosctl gen secrets --output-file secrets.yaml\n",
+        . ~/talos-setup && cd ~/talos-setup\n[ -e secrets.yaml ] || \
+        talosctl gen secrets --output-file secrets.yaml\n",
         c.design.cluster.name,
         versions::kubernetes_patch(&c.design.cluster.kubernetes),
     )
@@ -585,7 +586,9 @@ fn bootstrap_section(first: &str) -> String {
 fn gen_config_command(c: &Compilation) -> String {
     let endpoint = c.topology.api_server(&c.design);
     let name = c.design.cluster.name.replace('_', "-");
-    format!("talosctl gen config {name} https://{endpoint}:6443 --with-secrets secrets.yaml")
+    format!(
+        "talosctl gen config {name} https://{endpoint}:6443 --with-secrets secrets.yaml --force"
+    )
 }
 
 /// The commands that generate a pool's machine configurations. Control plane hosts in a worker pool
