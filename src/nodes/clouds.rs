@@ -32,7 +32,8 @@ pub(crate) fn eks_zones(design: &Design) -> BTreeSet<String> {
     let mut all = BTreeSet::from_iter(named.map(str::to_owned));
 
     let region = design.cluster.region.as_deref().unwrap_or_default();
-    for letter in ['a', 'b'] {
+    // Most accounts have no ap-northeast-1b.
+    for letter in ['a', if region == "ap-northeast-1" { 'c' } else { 'b' }] {
         if all.len() == 1 {
             all.insert(format!("{region}{letter}"));
         }

@@ -90,14 +90,15 @@ fn the_lab_has_accepted_the_current_files() {
     assert!(results.as_object().unwrap().len() >= 12);
 
     for (path, result) in results.as_object().unwrap() {
-        let design =
-            std::fs::read_to_string(format!("{}/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+        let (directory, entry) = path.rsplit_once('/').unwrap();
+        let files = aic::project::Disk { root: directory.into() };
+        let c = aic::check(&files, entry, Default::default(), &Default::default()).compilation;
         if result["verdict"] == "diagnosed" {
-            assert!(!reported(&checked(&project(&design))).is_empty(), "{path} has no diagnostic");
+            assert!(!reported(&c).is_empty(), "{path} has no diagnostic");
             continue;
         }
 
-        let bundle = built(&design);
+        let bundle = build_bundle(&c);
         for (file, recorded) in result["inputs"].as_object().unwrap() {
             let digest = super::device_results::digest(&bundle[file]);
             assert_eq!(

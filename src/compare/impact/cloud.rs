@@ -4,6 +4,20 @@ use super::{Fact, Impact, When};
 
 pub const FACTS: &[Fact] = &[
     Fact::new(
+        &["cluster/main.tf.json"],
+        "resource.*.*.lifecycle",
+        Impact::None,
+        "only Terraform reads this setting",
+        "docs/review.md",
+    ),
+    Fact::new(
+        &["cluster/main.tf.json"],
+        "resource.google_container_node_pool.*.initial_node_count",
+        Impact::None,
+        "the count applies only to a new pool",
+        "docs/review.md",
+    ),
+    Fact::new(
         &["ClusterConfig"],
         "availabilityZones",
         Impact::None,

@@ -236,7 +236,9 @@ fn page(c: &Compilation) -> String {
         plane needs subnets in at least two availability zones. If the hosts name only one zone, \
         `availabilityZones` adds another. Zone names differ between accounts, so first run `aws \
         ec2 describe-availability-zones`. If the added zone is missing, or has the ID use1-az3, \
-        usw1-az2 or cac1-az3, put one host into a second zone of your choice.\n- The accelerated AmazonLinux2023 AMI includes the \
+        usw1-az2 or cac1-az3, put one host into a second zone of your choice. A later pool \
+        must be in one of the zones with which the cluster was created.\n- The accelerated \
+        AmazonLinux2023 AMI includes the \
         NVIDIA driver and container toolkit. The GPU Operator skips both and makes the GPUs \
         available to pods. `--install-nvidia-plugin=false` stops eksctl from installing a second \
         device plugin.\n",

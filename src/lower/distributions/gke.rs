@@ -187,13 +187,15 @@ fn on_rails(group: &Group) -> bool {
 /// GKE multiplies a node count by the number of zones. Only the autoscaler's limits are totals.
 /// `zones` is 0 if GKE chooses the zones.
 fn set_size(nodes: &NodeGroup, zones: i64, value: &mut Value) {
-    let per_zone = nodes.min.checked_div(zones).unwrap_or(nodes.min.min(1));
+    let per_zone = (nodes.min + zones - 1).checked_div(zones).unwrap_or(nodes.min.min(1));
     if nodes.min == nodes.max && per_zone * zones == nodes.max {
         value["node_count"] = per_zone.into();
         return;
     }
 
+    // Terraform would recreate a pool whose initial count changes.
     value["initial_node_count"] = per_zone.into();
+    value["lifecycle"] = json!({ "ignore_changes": ["initial_node_count"] });
     value["autoscaling"] = json!({
         "total_min_node_count": nodes.min, "total_max_node_count": nodes.max,
         "location_policy": "ANY"
