@@ -11,7 +11,8 @@ pub(super) enum Use {
     Certificate,
     Login,
     Pod,
-    Storage,
+    /// The pods of a storage driver or of Alertmanager.
+    Addon,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -39,7 +40,22 @@ impl Required {
 
 pub(super) fn required(c: &Compilation) -> Vec<Required> {
     let design = &c.design;
-    of_routes(design).into_iter().chain(of_workloads(design)).chain(of_storages(design)).collect()
+    let of_addons = of_storages(design).chain(of_alerts(design));
+    of_routes(design).into_iter().chain(of_workloads(design)).chain(of_addons).collect()
+}
+
+fn of_alerts(design: &Design) -> Option<Required> {
+    let cluster = &design.cluster;
+    let alerts =
+        cluster.alerts.as_ref().filter(|_| !cluster.has(crate::design::Existing::Prometheus))?;
+    Some(Required {
+        purpose: String::new(),
+        usage: Use::Addon,
+        kind: "secret generic",
+        namespace: cluster.monitoring().into(),
+        name: alerts.secret.clone(),
+        options: format!("--from-file={}=FILE", alerts.key),
+    })
 }
 
 /// Markdown list items for the README of the bundle.
@@ -124,7 +140,7 @@ fn of_storages(design: &Design) -> impl Iterator<Item = Required> {
         let (secret, chart) = driver.secret.as_ref().zip(driver.chart).filter(|_| is_installed)?;
         Some(Required {
             purpose: String::new(),
-            usage: Use::Storage,
+            usage: Use::Addon,
             kind: "secret generic",
             namespace: chart.namespace.into(),
             name: secret.name.unwrap_or(&storage.name).into(),

@@ -58,7 +58,7 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
         let kind = entry.kind.split(' ').next().unwrap_or_default();
         words(["needs", kind, &entry.namespace, &entry.name, &entry.command()])
     };
-    let for_storage = names(&required, |entry| entry.usage == Use::Storage);
+    let for_addons = names(&required, |entry| entry.usage == Use::Addon);
     let releases = c.addons.releases.iter().filter(|release| release.catalogued.is_none());
     let addons: BTreeSet<&str> = releases.map(|release| &*release.chart.namespace).collect();
     let addons = addons.iter().filter(|name| !name.is_empty());
@@ -71,7 +71,7 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
     );
     for (name, lines) in [
         ("prerequisites", required.iter().map(needs).collect()),
-        ("addons", addons.map(|name| words(["addon", name, &for_storage])).collect()),
+        ("addons", addons.map(|name| words(["addon", name, &for_addons])).collect()),
         ("infrastructure", infrastructure),
         ("devices", super::devices::lines(c)),
         ("workloads", workloads),
@@ -104,7 +104,7 @@ fn object_line(object: &Value, required: &[Required]) -> Option<String> {
     let text = if required.is_empty() { String::new() } else { object.to_string() };
     let is_gateway = matches!(group, "gateway.networking.k8s.io" | "cert-manager.io");
     let needs = names(required, |entry| match entry.usage {
-        Use::Storage => function == "volume" || text.contains("\"persistentVolumeClaim\""),
+        Use::Addon => function == "volume" || text.contains("\"persistentVolumeClaim\""),
         Use::Certificate => is_gateway,
         Use::Login => is_gateway && entry.namespace == namespace,
         Use::Pod => entry.namespace == namespace && text.contains(&format!("\"{}\"", entry.name)),
@@ -131,7 +131,7 @@ fn request_line(route: &Route, required: &[Required]) -> String {
     let is_routed = |path: &&str| path.starts_with(&format!("{prefix}/"));
     let health = port.health.as_deref().filter(is_routed).filter(|_| port.models.is_empty());
     let needs = names(required, |entry| {
-        matches!(entry.usage, Use::Storage | Use::Certificate)
+        matches!(entry.usage, Use::Addon | Use::Certificate)
             || entry.namespace == workload.namespace
     });
     let (title, number) = (format!("port {} of {}", port.name, route.service), route.outer_port());
