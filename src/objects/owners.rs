@@ -10,6 +10,8 @@ pub(crate) enum Treatment {
     HandOver,
     /// The other program only rewrites the bundle's value, so an installer takes the field back.
     Force,
+    /// A chart writes empty values into this Secret. `install.sh` lets it, and puts the data back.
+    Restore(&'static str),
     /// The bundle never has the final value.
     Ignore,
 }
@@ -31,8 +33,15 @@ pub(crate) const REPLICAS: TakenField = TakenField {
     chart: None,
 };
 
-const ALL: [TakenField; 4] = [
+const ALL: [TakenField; 5] = [
     REPLICAS,
+    // With an empty Secret, JobSet makes a new CA, and its webhooks fail for a while.
+    TakenField {
+        kinds: &["Secret"],
+        path: ".data",
+        treatment: Treatment::Restore("jobset-webhook-server-cert"),
+        chart: Some(&versions::JOBSET),
+    },
     // Rook rewrites the lists in its objects when it adds a finalizer. Source: rook,
     // pkg/operator/ceph/controller/finalizer.go.
     TakenField { kinds: &["CephCluster"], path: ".spec", treatment: Treatment::Force, chart: None },
@@ -67,7 +76,9 @@ pub(crate) fn apply_options(has_kind: impl Fn(&str) -> bool) -> &'static str {
     }
 }
 
-/// Whether Helm must take a field back when it upgrades a built-in release.
-pub(crate) fn is_forced(release: &str) -> bool {
-    with(Treatment::Force).any(|field| field.chart.is_some_and(|chart| chart.name == release))
+/// How Helm takes a field back when it upgrades a built-in release, if it must.
+pub(crate) fn of_release(release: &str) -> Option<Treatment> {
+    let mut own =
+        ALL.into_iter().filter(|field| field.chart.is_some_and(|chart| chart.name == release));
+    Some(own.next()?.treatment)
 }

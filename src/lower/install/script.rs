@@ -197,14 +197,29 @@ fn install_command(release: &Release) -> String {
         )
     } else {
         let wait = if release.is_guest { "" } else { " --wait" };
-        let (prepare, force) = if owners::is_forced(name) { HELM_FORCE } else { ("", "") };
-        format!(
+        let treatment = owners::of_release(name);
+        let (prepare, force) = if treatment.is_some() { HELM_FORCE } else { ("", "") };
+        let upgrade = format!(
             "{}{prepare}helm upgrade --install {name} {} --namespace {namespace} \
             --values {name}/values.yaml{wait} --timeout 20m{force}",
             update_crds(release),
             chart.helm_arguments()
-        )
+        );
+        match treatment {
+            Some(owners::Treatment::Restore(secret)) => keeping_secret(&upgrade, secret, namespace),
+            _ => upgrade,
+        }
     }
+}
+
+/// The data passes through standard input, so that no process list shows it.
+fn keeping_secret(command: &str, name: &str, namespace: &str) -> String {
+    let secret = format!("secret {name} --namespace {namespace}");
+    format!(
+        "data=$(kubectl get {secret} --ignore-not-found -o 'jsonpath={{.data}}')\n  {command}\n  \
+        [ -z \"$data\" ] || printf '{{\"data\":%s}}' \"$data\" | \
+        kubectl patch {secret} --type merge --patch-file /dev/stdin"
+    )
 }
 
 /// Helm installs the CRDs in `crds/` only once, so another version needs this step before it.

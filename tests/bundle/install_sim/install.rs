@@ -827,6 +827,8 @@ impl ManualInstall<'_> {
             ["kubectl", "delete", "--ignore-not-found", ..] | ["(for", "_", ..] => Vec::new(),
             // These only choose an option for the installed version of Helm.
             ["options=$(helm", ..] | ["case", "$options", ..] => return Ok(()),
+            // These save and restore a Secret, which a new cluster does not have.
+            ["data=$(kubectl", ..] | ["[", "-z", "$data" | "\"$data\"", ..] => return Ok(()),
             ["helmfile", "apply"] => return self.helmfile(),
             [script] if script.ends_with("nodes/apply.sh") => Vec::new(),
             _ => return Err(format!("the simulator does not support `{command}`")),
