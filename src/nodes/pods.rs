@@ -86,12 +86,7 @@ impl PodShape {
     fn cover_claims(&mut self, design: &Design, pool: &Pool, nodes: &Nodes) {
         let claims = |name: &str| self.requests.contains_key(name) && by_claim(design, pool, name);
         let claims_gpus = claims(gpu_resource(design, pool));
-        // A node has one channel. Kueue counts a device plugin's GPUs by itself.
-        let covers_channel = claims_gpus && design.lock.has(Defaults::COVERED_CLAIMS);
-        let claimed = self
-            .requests
-            .iter()
-            .filter(|(name, _)| (covers_channel || *name != CHANNELS) && claims(name));
+        let claimed = self.requests.iter().filter(|(name, _)| *name != CHANNELS && claims(name));
         let least = claimed.flat_map(|(name, count)| {
             let all = pool.unlike_hosts().iter().filter_map(|host| nodes.allocatable(*host));
             all.filter(move |node| amount(node, name) >= *count).map(move |node| {
