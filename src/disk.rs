@@ -103,7 +103,7 @@ pub struct Disk {
 
 impl Disk {
     /// Reads a project file. Returns `None` if it does not exist.
-    fn read_text(&self, path: &str) -> Option<Result<String, String>> {
+    pub(crate) fn read_text(&self, path: &str) -> Option<Result<String, String>> {
         let decode = |bytes| text::decode_file(path, bytes).map_err(|why| format!("{path}: {why}"));
         Some(self.read_bytes(path, u64::MAX)?.and_then(decode).map(|(text, _)| text))
     }

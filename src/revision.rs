@@ -1,18 +1,23 @@
-//! Reads a project at a Git revision by running `git`. The working tree is not modified.
+//! Reads a project at a Git revision from a temporary checkout. The working tree is not modified.
 #![allow(clippy::disallowed_methods, reason = "this module runs `git` to read the repository")]
 
-use std::path::{Component, Path, PathBuf};
+mod checkout;
+
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::base::Sources;
-use crate::base::text::decode_file;
-use crate::base::workbook;
+use crate::disk::Disk;
+use checkout::{Checkout, Tree};
 
 /// The files of a directory at one Git revision.
 pub struct Revision {
     repository: Repository,
     /// The ID of the commit or tree.
     tree: String,
+    checkout: Checkout,
+    /// The project directory in the checkout.
+    pub(crate) disk: Disk,
 }
 
 impl Revision {
@@ -23,7 +28,7 @@ impl Revision {
     pub fn open(root: &Path, name: &str) -> Result<Self, String> {
         let repository = Repository::discover(root)?;
         let tree = repository.object(name, "tree")?;
-        Ok(repository.at(&tree))
+        repository.at(&tree)
     }
 
     /// Opens `root` at the merge base of `HEAD` and `name`, which is the base of a pull request
@@ -38,7 +43,7 @@ impl Revision {
         let base = base.map_err(|_| {
             format!("HEAD and `{name}` have no common ancestor; fetch more of the history")
         })?;
-        Ok(repository.at(base.trim_end()))
+        repository.at(base.trim_end())
     }
 }
 
@@ -56,17 +61,24 @@ impl Revision {
         let absolute = resolve(file)?;
         let is_ignored =
             self.repository.git(&["check-ignore", &absolute.to_string_lossy()]).is_ok();
-        let Some(path) = absolute.strip_prefix(top).ok().filter(|_| !is_ignored) else {
+        let Some(path) = absolute.strip_prefix(&top).ok().filter(|_| !is_ignored) else {
             eprintln!(
                 "note: changes to {} are not compared, because it is not in Git",
                 file.display()
             );
             return crate::disk::read(file);
         };
-        self.read_blob(&path.to_string_lossy().replace('\\', "/")).unwrap_or_else(|| {
+        // The file can be a link that had another target in this revision.
+        let directory = resolve(Path::new(".").join(file).parent().unwrap_or(file))?;
+        let named = directory.join(file.file_name().unwrap_or_default());
+        let path = named.strip_prefix(&top).unwrap_or(path);
+        self.checkout.add(path)?;
+
+        let repository = Disk { root: self.checkout.root().to_owned() };
+        repository.read_text(&path.to_string_lossy()).unwrap_or_else(|| {
             let former = self
                 .former_name(&file.to_string_lossy())
-                .and_then(|former| self.read_text(&former));
+                .and_then(|former| self.disk.read_text(&former));
             former.unwrap_or_else(|| {
                 eprintln!(
                     "note: {} is new, so the old revision uses default parameters",
@@ -94,44 +106,23 @@ impl Revision {
         let fields: Vec<&str> = renames.split('\0').collect();
         fields.chunks_exact(3).find(|rename| rename[2] == path).map(|rename| rename[1].to_owned())
     }
-
-    /// Reads a file by its path in the repository.
-    fn read_blob(&self, path: &str) -> Option<Result<String, String>> {
-        let blob = format!("{}:{}", self.tree, workbook::split(path).0);
-        let bytes = self.repository.output(&["cat-file", "blob", &blob]).ok()?;
-        Some(
-            decode_file(path, bytes)
-                .map(|(text, _)| text)
-                .map_err(|error| format!("{path}: {error}")),
-        )
-    }
-
-    /// Reads a file by its path in the project. As on disk, paths outside it are not read.
-    fn read_text(&self, path: &str) -> Option<Result<String, String>> {
-        let inside = Path::new(path).components().all(|part| matches!(part, Component::Normal(_)));
-        inside.then(|| self.read_blob(&format!("{}{path}", self.repository.prefix)))?
-    }
 }
 
 impl Sources for Revision {
-    fn bytes(&self, path: &str, _: u64) -> Option<Vec<u8>> {
-        let inside = Path::new(path).components().all(|part| matches!(part, Component::Normal(_)));
-        let blob = format!("{}:{}{path}", self.tree, self.repository.prefix);
-        inside.then(|| self.repository.output(&["cat-file", "blob", &blob]).ok())?
+    fn bytes(&self, path: &str, limit: u64) -> Option<Vec<u8>> {
+        self.disk.bytes(path, limit)
     }
 
     fn list(&self, directory: &str) -> Vec<String> {
-        let paths =
-            self.repository.git(&["ls-tree", "-rz", "--name-only", &self.tree, "--", directory]);
-        paths.unwrap_or_default().split_terminator('\0').map(str::to_owned).collect()
+        self.disk.list(directory)
     }
 
     fn read(&self, path: &str) -> Option<String> {
-        self.read_text(path)?.ok()
+        self.disk.read(path)
     }
 
     fn fault(&self, path: &str) -> Option<String> {
-        self.read_text(path)?.err()
+        self.disk.fault(path)
     }
 }
 
@@ -164,8 +155,19 @@ impl Repository {
         Ok(repository)
     }
 
-    fn at(self, object: &str) -> Revision {
-        Revision { repository: self, tree: object.to_owned() }
+    fn at(self, object: &str) -> Result<Revision, String> {
+        let path = |option| {
+            self.git(&["rev-parse", option]).map(|text| PathBuf::from(text.trim_end_matches('\n')))
+        };
+        let checkout = Checkout::new(Tree {
+            git_dir: path("--absolute-git-dir")?,
+            work_tree: path("--show-toplevel")?,
+            id: object.to_owned(),
+        })?;
+        checkout.add(Path::new(&self.prefix))?;
+
+        let disk = Disk { root: checkout.root().join(&self.prefix) };
+        Ok(Revision { repository: self, tree: object.to_owned(), checkout, disk })
     }
 
     /// Resolves a revision to the ID of a Git object of type `kind`.
@@ -185,27 +187,21 @@ impl Repository {
 
     /// Runs `git` and returns its stdout as a string.
     fn git(&self, arguments: &[&str]) -> Result<String, String> {
-        String::from_utf8(self.output(arguments)?)
+        String::from_utf8(output_of(Command::new("git").arg("-C").arg(&self.root).args(arguments))?)
             .map_err(|_| "the output of `git` is not valid UTF-8".to_owned())
     }
+}
 
-    /// Runs `git` and returns its stdout.
-    fn output(&self, arguments: &[&str]) -> Result<Vec<u8>, String> {
-        let out = Command::new("git")
-            .arg("-C")
-            .arg(&self.root)
-            .args(arguments)
-            .env("LC_ALL", "C")
-            .output();
-        let out = out.map_err(|error| {
-            format!(
-                "cannot run `git` to read the revision ({error}); install Git, or compare two \
-                directories instead"
-            )
-        })?;
-        if !out.status.success() {
-            return Err(String::from_utf8_lossy(&out.stderr).trim().to_owned());
-        }
-        Ok(out.stdout)
+/// Runs `git` and returns its stdout.
+fn output_of(git: &mut Command) -> Result<Vec<u8>, String> {
+    let out = git.env("LC_ALL", "C").output().map_err(|error| {
+        format!(
+            "cannot run `git` to read the revision ({error}); install Git, or compare two \
+            directories instead"
+        )
+    })?;
+    if !out.status.success() {
+        return Err(String::from_utf8_lossy(&out.stderr).trim().to_owned());
     }
+    Ok(out.stdout)
 }

@@ -38,6 +38,21 @@ impl SavedBundle {
         })
     }
 
+    /// The listed files that do not exist.
+    pub fn missing(&self) -> impl Iterator<Item = &String> {
+        self.paths.iter().filter(|path| is_inside(path) && !self.disk.root.join(path).exists())
+    }
+
+    /// Fails if one of the files that a command depends on is not as the build wrote it.
+    pub fn require_intact(&self, is_needed: impl Fn(&str) -> bool) -> Result<(), String> {
+        let mut damaged = self.altered().into_iter().chain(self.missing().cloned());
+        match damaged.find(|path| is_needed(path) || [INDEX, state::FILE].contains(&path.as_str()))
+        {
+            Some(path) => Err(format!("{path} was changed or deleted after the build; restore it")),
+            None => Ok(()),
+        }
+    }
+
     /// Whether an edit of some file would go unnoticed.
     pub fn lacks_checksums(&self) -> bool {
         self.paths.iter().any(|path| is_inside(path) && !self.state.files.contains_key(path))
@@ -69,7 +84,14 @@ impl Sources for SavedBundle {
             let is_edited = || path != FORM && state.is_edited(dir, path, None);
             (!self.paths.contains(path) || is_edited()).then(|| path.clone())
         });
-        altered.into_iter().flatten().collect()
+        // Without a checksum, only an emptied file is recognized.
+        let is_emptied = |path: &&String| {
+            !state.files.contains_key(*path)
+                && [".yaml", ".json", ".csv"].iter().any(|end| path.ends_with(end))
+                && crate::disk::read_start(&dir.join(path), 1).is_ok_and(|start| start.is_empty())
+        };
+        let emptied = self.paths.iter().filter(is_compared).filter(is_emptied).cloned();
+        altered.into_iter().flatten().chain(emptied).collect()
     }
 }
 

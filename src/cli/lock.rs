@@ -11,6 +11,7 @@ use super::options::{compile, compile_from, lock_of};
 use super::{CompileArgs, print_line};
 use crate::base::names::count_of;
 use crate::base::{Changed, Diagnostic, Severity, Sources as _};
+use crate::bundle::saved::SavedBundle;
 use crate::bundle::state::State;
 use crate::design::Defaults;
 use crate::design::{Lock, LockedDevice, Remedy};
@@ -143,18 +144,26 @@ fn next_lock(site: &Site, c: &Compilation, arguments: &Arguments) -> Result<Opti
                     folder.display()
                 ));
             }
-            read_bundle(c, folder)?
+            recover(c, folder)?
         }
         None if arguments.prune => return prune(site, c).map(Some),
         None if lock.exists && !has(|fix| *fix == Remedy::Rewrite) => resolve_duplicates(site, c)?,
-        None => merged(&resolve_duplicates(site, c)?, &read_bundle(c, &site.target.out)?),
+        None => merged(&resolve_duplicates(site, c)?, &recover(c, &site.target.out)?),
     };
     // Record the deployed hardware even if the design still conflicts with it.
     let planned = site.with_lock(&locked)?;
-    Ok(match planned.has_errors() {
-        true => Some(locked).filter(|locked| !locked.things.is_empty()),
-        false => Some(merged(&locked, &planned_lock(&planned))),
-    })
+    if !planned.has_errors() {
+        return Ok(Some(merged(&locked, &planned_lock(&planned))));
+    }
+    if locked.things.is_empty() {
+        return Ok(None);
+    }
+
+    eprintln!(
+        "warning: {} has errors, so only the deployed hardware is recorded; run `aic check`",
+        site.target.entry
+    );
+    Ok(Some(locked))
 }
 
 /// Resolves duplicate lock entries by keeping the entry that causes fewer moves.
@@ -181,8 +190,29 @@ fn is_bundle(folder: &Path) -> bool {
 }
 
 fn read_bundle(c: &Compilation, folder: &Path) -> Result<Lock, String> {
-    let lock = of_bundle(&c.design, &Disk { root: folder.to_owned() });
-    lock.map_err(|error| format!("{}/{error}", folder.display()))
+    let in_folder = |error| format!("{}/{error}", folder.display());
+    let lock = of_bundle(&c.design, &Disk { root: folder.to_owned() }).map_err(in_folder)?;
+
+    let has_assignments = |path: &str| {
+        ["plan.json", "network/cables.csv", "network/addresses.csv"].contains(&path)
+            || path.starts_with("network/switches/")
+    };
+    if let Some(saved) = SavedBundle::open(folder) {
+        saved.require_intact(has_assignments).map_err(in_folder)?;
+    }
+    Ok(lock)
+}
+
+/// Reads the bundle from which a lock file is written.
+fn recover(c: &Compilation, folder: &Path) -> Result<Lock, String> {
+    let lock = read_bundle(c, folder)?;
+    if is_bundle(folder) && SavedBundle::open(folder).is_none_or(|saved| saved.lacks_checksums()) {
+        eprintln!(
+            "warning: {} has no checksums, so it was not checked for edits",
+            folder.display()
+        );
+    }
+    Ok(lock)
 }
 
 /// Removes stale entries before planning, because they can exhaust a network or leaf switch.

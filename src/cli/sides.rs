@@ -49,6 +49,8 @@ pub struct LoadedSide {
     acceptances: Option<String>,
     paths: BTreeSet<String>,
     texts: Box<dyn Sources + Send + Sync>,
+    /// The checkout that contains a committed bundle.
+    _revision: Option<Revision>,
 }
 
 impl LoadedSide {
@@ -88,6 +90,7 @@ pub fn load_bundle(folder: &Path) -> Option<LoadedSide> {
         written_by: bundle.written_by.clone(),
         lacks_checksums: bundle.lacks_checksums(),
         acceptances: None,
+        _revision: None,
         paths: bundle.paths.clone(),
         texts: Box::new(bundle),
     })
@@ -123,6 +126,7 @@ fn empty_side(name: &str) -> LoadedSide {
         written_by: None,
         lacks_checksums: false,
         acceptances: None,
+        _revision: None,
         paths: BTreeSet::new(),
         texts: Box::new(BTreeMap::new()),
     }
@@ -145,6 +149,7 @@ pub fn build_side(
         written_by: None,
         lacks_checksums: false,
         acceptances: None,
+        _revision: None,
         paths: files.into_keys().collect(),
         texts: Box::new(texts),
     })
@@ -235,7 +240,7 @@ impl Sides {
             return self.load(self.old.as_deref().unwrap_or("HEAD"), Some(target), common);
         };
         let merge_base = Revision::parted_from(&target.disk.root, base)?;
-        self.compiled(&format!("{base} (merge base)"), Some(&merge_base), target, common)
+        self.compiled(&format!("{base} (merge base)"), Some(merge_base), target, common)
     }
 
     fn after(&self, target: &Target, common: &CompileArgs) -> Result<Option<Pending>, String> {
@@ -270,16 +275,17 @@ impl Sides {
             return self.compiled(arg, None, &target, common);
         }
         let target = target.ok_or_else(|| format!("{arg} does not exist"))?;
-        self.compiled(arg, Some(&Revision::open(&target.disk.root, arg)?), target, common)
+        self.compiled(arg, Some(Revision::open(&target.disk.root, arg)?), target, common)
     }
 
     fn compiled(
         &self,
         name: &str,
-        revision: Option<&Revision>,
+        checkout: Option<Revision>,
         target: &Target,
         common: &CompileArgs,
     ) -> Result<Option<Pending>, String> {
+        let revision = checkout.as_ref();
         let entry = revision.and_then(|revision| revision.former_name(&target.entry));
         let target =
             &Target { entry: entry.unwrap_or_else(|| target.entry.clone()), ..target.clone() };
@@ -292,6 +298,21 @@ impl Sides {
             Some(revision) => compile_revision(revision, target, common)?,
             None => compile(target, common)?,
         };
+        if let Some(revision) = revision
+            && let Some(bundle) = committed_bundle(revision, target, common)
+        {
+            let side = LoadedSide {
+                name: name.to_owned(),
+                compiled: Some((target.clone(), compilation)),
+                // An upgrade of aic is part of the change.
+                written_by: None,
+                acceptances: Some(acceptances(revision)?),
+                _revision: checkout,
+                ..bundle
+            };
+            return Ok(Some(Pending::Built(side.into())));
+        }
+
         if compilation.has_errors() {
             eprintln!(
                 "{name}: {}; a design with errors cannot be compared",
@@ -313,6 +334,37 @@ impl Sides {
             acceptances(sources)?,
         )))
     }
+}
+
+/// The complete bundle of a design, if a revision has it. It shows what was deployed, whichever
+/// version of aic built it.
+fn committed_bundle(
+    revision: &Revision,
+    target: &Target,
+    common: &CompileArgs,
+) -> Option<LoadedSide> {
+    // These options select another environment, whose bundle is in an unknown directory.
+    if !common.set.is_empty() || !common.params.is_empty() || common.lock.is_some() {
+        return None;
+    }
+
+    let out = target.as_of(revision).ok()?.out;
+    let out = out.strip_prefix(&target.disk.root).ok()?;
+    let origins = revision.read(&out.join("aic.map.json").to_string_lossy())?;
+    if !origins.contains(&format!("\"{}:", target.entry)) {
+        return None;
+    }
+
+    let folder = revision.disk.root.join(out);
+    let saved = SavedBundle::open(&folder)?;
+    if !saved.paths.contains("plan.json") || saved.missing().next().is_some() {
+        eprintln!(
+            "note: only a part of {} is committed, so the design is compared instead",
+            out.display()
+        );
+        return None;
+    }
+    load_bundle(&folder)
 }
 
 fn acceptances(sources: &dyn Sources) -> Result<String, String> {

@@ -303,6 +303,9 @@ enum Texts {
 fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, String> {
     let [before, after] = parallel::both(&[old, new], |side| side.json::<Plan>("plan.json"));
     let (before, after) = (before?, after?);
+    if let format @ 2.. = before.format.max(after.format) {
+        return Err(format!("plan.json: this version does not know format {format}; upgrade aic"));
+    }
     let maps = [old.json("aic.map.json")?, new.json("aic.map.json")?];
 
     let mut changes = analyzer::changes(old, new, [&before, &after], &maps, texts)?;

@@ -16,6 +16,7 @@ use crate::manifests::pods::quantity;
 pub struct Plan {
     #[serde(default)]
     rail_networks: Vec<RailNetwork>,
+    pub(super) format: u32,
     pub(super) dra_devices: Vec<DraDevices>,
     pub cluster: Cluster,
     pub hosts: Vec<Host>,

@@ -439,10 +439,9 @@ fn own_ranges(world: &World) -> BTreeSet<IpNet> {
         );
     }
 
-    for row in world.side.read("network/addresses.csv").unwrap_or_default().lines() {
-        if let [_, _, _, address, prefix, ..] = Vec::from_iter(row.split(','))[..] {
-            all.extend(format!("{address}/{prefix}").parse().ok().as_ref().map(IpNet::trunc));
-        }
+    let table = world.side.read(super::hosts::ADDRESSES).unwrap_or_default();
+    for [address, prefix] in crate::compare::tables::columns(&table, ["address", "prefix_length"]) {
+        all.extend(format!("{address}/{prefix}").parse().ok().as_ref().map(IpNet::trunc));
     }
     all
 }

@@ -132,8 +132,6 @@ struct Row<'a> {
 }
 
 fn rows(table: &str) -> impl Iterator<Item = Row<'_>> {
-    table.lines().skip(1).filter_map(|line| match Vec::from_iter(line.split(','))[..] {
-        [device, _interface, network, address, ..] => Some(Row { device, network, address }),
-        _ => None,
-    })
+    let rows = crate::compare::tables::columns(table, ["device", "network", "address"]);
+    rows.map(|[device, network, address]| Row { device, network, address })
 }
