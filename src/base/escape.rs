@@ -35,6 +35,19 @@ pub fn shell_word(text: &str) -> Cow<'_, str> {
     if plain { text.into() } else { format!("'{}'", text.replace('\'', "'\\''")).into() }
 }
 
+/// Like [`markup`], but also prevents links, emphasis and mentions in a pull request comment.
+pub(crate) fn prose(text: &str) -> String {
+    let mut out = String::new();
+    for character in markup(text).chars() {
+        match character {
+            '\\' | '[' | ']' | '*' | '~' => out.extend(['\\', character]),
+            '@' => out.push_str("@<!-- -->"),
+            _ => out.push(character),
+        }
+    }
+    out.replace("://", ":<!-- -->//")
+}
+
 /// Formats `text` as Markdown inline code that is also safe in a table cell.
 pub fn code(text: &str) -> String {
     let longest = text.split(|c| c != '`').map(str::len).max().unwrap_or(0);

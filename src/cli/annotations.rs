@@ -74,6 +74,55 @@ pub fn sarif<'a>(parts: impl Iterator<Item = ProjectReport<'a>>) -> Value {
     })
 }
 
+/// A loss, at the place in the repository that it comes from.
+pub struct Finding {
+    text: String,
+    path: String,
+    line: u32,
+    is_accepted: bool,
+}
+
+impl Finding {
+    pub fn new(loss: &crate::compare::Loss, target: &crate::project::Target) -> Self {
+        let place = loss.line.as_deref().unwrap_or_default();
+        let (file, line) = match Vec::from_iter(place.split(':'))[..] {
+            [file, line, ..] => (file, line.parse().unwrap_or(1)),
+            _ => (&*target.entry, 1),
+        };
+
+        let path = in_repository(&target.disk.root.join(file));
+        Self { text: loss.text(), path, line, is_accepted: loss.accepted.is_some() }
+    }
+
+    pub fn github(&self) -> String {
+        let level = if self.is_accepted { "notice" } else { "error" };
+        let text = self.text.replace('%', "%25");
+        format!("::{level} file={},line={},title=Lost::{text}", property(&self.path), self.line)
+    }
+
+    fn sarif(&self) -> Value {
+        let region = json!({ "startLine": self.line });
+        let location = json!({ "artifactLocation": { "uri": self.path }, "region": region });
+        json!({
+            "ruleId": "loss",
+            "level": if self.is_accepted { "note" } else { "error" },
+            "message": { "text": self.text },
+            "locations": [{ "physicalLocation": location }],
+        })
+    }
+}
+
+pub fn sarif_with_losses<'a>(
+    parts: impl Iterator<Item = ProjectReport<'a>>,
+    losses: impl IntoIterator<Item = &'a Finding>,
+) -> Value {
+    let mut log = sarif(parts);
+    if let Some(results) = log["runs"][0]["results"].as_array_mut() {
+        results.extend(losses.into_iter().map(Finding::sarif));
+    }
+    log
+}
+
 /// Calls `render` on each diagnostic, with the locator for its project.
 fn map_diagnostics<'a, T>(
     parts: impl Iterator<Item = ProjectReport<'a>>,

@@ -3,18 +3,19 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::accept::Accepted;
+use super::changes::Changes;
 use super::helm::Helm;
-use super::sides::{Allowance, LoadedSide, Sides, rebuild_after_upgrade, split_allowed_impacts};
+use super::sides::{Allowance, LoadedSide, Sides, split_allowed_impacts};
 use super::{CompileArgs, Format, path_error, print_json, print_line};
 use crate::Compilation;
 use crate::base::names::{count_of, matches};
 use crate::base::{Diagnostic, Severity};
 use crate::compare::live::Drift;
 use crate::compare::report::{html, markdown, text};
-use crate::compare::{Comparison, Impact, charts, compare_for_report, live};
+use crate::compare::{Comparison, Impact, live};
 use crate::project::Target;
 
 #[derive(Args)]
@@ -49,8 +50,10 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     let is_multi_site = pairs.len() > 1;
     let (mut passes, mut pages) = (pairs.iter().all(Option::is_some), String::new());
     let mut annotated = Vec::new();
+    let mut findings = Vec::new();
     for (old, mut new) in pairs.into_iter().flatten() {
-        let changes = Changes::between(&old, &new, &arguments.helm, &common)?;
+        let changes = Changes::between(&old, &new, &arguments.helm, &allowed, &common)?;
+        findings.extend(changes.findings(&new));
         if let Some(file) = &arguments.html {
             let title = format!("{} → {}", old.name, new.name);
             html::append(
@@ -70,14 +73,16 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
                 note_new_warnings(&old, &new);
             }
         }
-        let refusals = changes.refusals(&allowed);
-        changes.unrendered.iter().chain(&refusals).for_each(|refusal| eprintln!("{refusal}"));
-        passes &= refusals.is_empty();
+        changes.remarks().iter().for_each(|remark| eprintln!("{remark}"));
+        passes &= changes.passes();
     }
-    arguments.sides.annotate(annotated, &common)?;
-    for removed in arguments.sides.removed_sites()? {
+    arguments.sides.annotate(annotated, &findings, &common)?;
+
+    for mut removed in arguments.sides.removed_sites()? {
+        let refusal = refused_removal(&mut removed, &allowed).inspect(|text| eprintln!("{text}"));
+        passes &= refusal.is_none();
+
         let site = &removed.site;
-        passes &= refused_removal(&removed, &allowed).inspect(|text| eprintln!("{text}")).is_none();
         match common.format {
             Format::Human => {
                 print_line(&format!("\nSite `{site}` is no longer part of the project."))
@@ -85,6 +90,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
             Format::Json => print_json(&json!({
                 "format": 1, "old": site, "new": "", "impact": Impact::DataLoss, "cluster": [],
                 "changes": [], "not_checked": [],
+                "passed": refusal.is_none(), "accept": removed.needed_lines(),
                 "losses": [{
                     "subject": WHOLE_SITE, "message": "The whole site is removed.", "line": null
                 }]
@@ -96,14 +102,13 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
 }
 
 /// The subject of the loss of a site.
-const WHOLE_SITE: &str = "the whole site";
+pub const WHOLE_SITE: &str = "the whole site";
 
 /// Why the removal of a site fails the gate, unless it is allowed.
-pub fn refused_removal(removed: &Accepted, allowed: &[Allowance]) -> Option<String> {
-    let subject = WHOLE_SITE;
-    let is_accepted =
-        removed.has(subject) || is_allowed(allowed, Impact::DataLoss, [&removed.site, ""]);
-    (!is_accepted).then(|| removed.instructions(&[subject.into()]).join("\n"))
+pub fn refused_removal(removed: &mut Accepted, allowed: &[Allowance]) -> Option<String> {
+    let is_accepted = is_allowed(allowed, Impact::DataLoss, [&removed.site, ""])
+        || removed.require(WHOLE_SITE, None).is_some();
+    (!is_accepted).then(|| removed.instructions().join("\n"))
 }
 
 /// `names` are the object and the file of a change. A pattern can contain `*`.
@@ -113,61 +118,7 @@ pub fn is_allowed(allowed: &[Allowance], impact: Impact, names: [&str; 2]) -> bo
     allowed.iter().any(|(own, pattern)| *own == impact && pattern.as_ref().is_none_or(covers))
 }
 
-/// The differences between two sides, split into design changes and changes from an aic upgrade.
-pub struct Changes {
-    pub design: Comparison,
-    /// The changes caused by the aic upgrade, and the upgrade's display name.
-    update: Option<(Comparison, String)>,
-    /// Why `--render` did not render some releases.
-    pub unrendered: Vec<String>,
-    accepted: Accepted,
-}
-
 impl Changes {
-    pub fn between(
-        old: &LoadedSide,
-        new: &LoadedSide,
-        helm: &Helm,
-        common: &CompileArgs,
-    ) -> Result<Self, String> {
-        let updated = rebuild_after_upgrade(old, new, common).transpose()?;
-        let update = match &updated {
-            Some(updated) => {
-                Some((compare_for_report(&old.side(), &updated.side())?, updated.name.clone()))
-            }
-            None => None,
-        };
-
-        let sides = [updated.as_ref().unwrap_or(old).side(), new.side()];
-        let (design, unrendered) = if helm.render {
-            let ([old, new], failures) =
-                charts::rendered(sides.each_ref(), &|side, name, release| {
-                    helm.template(side, name, release)
-                });
-            (compare_for_report(&old.side(), &new.side())?, failures)
-        } else {
-            (compare_for_report(&sides[0], &sides[1])?, Vec::new())
-        };
-        Ok(Self { design, update, unrendered, accepted: new.accepted_since(old) })
-    }
-
-    fn json(&self, old: &LoadedSide, new: &LoadedSide) -> Value {
-        let mut value = json!({
-            "format": 1,
-            "old": old.name,
-            "new": new.name,
-            "impact": self.design.worst(),
-            "cluster": self.design.cluster,
-            "changes": self.design.changes,
-            "losses": self.design.losses, "not_checked": self.design.not_checked(),
-        });
-        if let Some((update, _)) = &self.update {
-            value["update"] = json!({ "impact": update.worst(), "changes": update.changes });
-            value["update"]["losses"] = json!(update.losses);
-        }
-        value
-    }
-
     fn print(
         &self,
         title: &str,
@@ -185,16 +136,6 @@ impl Changes {
             print(update, &title, arguments, common)?;
         }
         Ok(())
-    }
-
-    /// Describes what fails the gate, and how to accept it.
-    pub fn refusals(&self, allowed: &[Allowance]) -> Vec<String> {
-        let update = self.update.iter().map(|(update, _)| update);
-        let missing = [&self.design]
-            .into_iter()
-            .chain(update)
-            .flat_map(|comparison| self.accepted.missing(comparison, allowed));
-        self.accepted.instructions(&Vec::from_iter(missing))
     }
 }
 
@@ -243,7 +184,7 @@ pub fn is_known(diagnostic: &Diagnostic, old: &LoadedSide) -> bool {
 fn diff_live(dump: &Path, arguments: &Arguments, common: &CompileArgs) -> Result<i32, String> {
     let text = crate::disk::read(dump)?;
     let designs = arguments.sides.designs(common)?;
-    arguments.sides.annotate(Vec::new(), common)?;
+    arguments.sides.annotate(Vec::new(), &[], common)?;
     let mut code = i32::from(designs.iter().any(Option::is_none));
     for design in designs.into_iter().flatten() {
         let Some((_, c)) = &design.compiled else { continue };

@@ -6,16 +6,18 @@ mod setup;
 use std::path::PathBuf;
 
 use clap::Args;
+use serde_json::{Value, json};
 
-use super::annotations::{in_repository, sarif};
+use super::annotations::{Finding, in_repository, sarif_with_losses};
+use super::changes::Changes;
 use super::check::{all_sites, fails, parts, report, verdict};
-use super::diff::{Changes, is_allowed, is_known, refused_removal};
+use super::diff::{is_known, refused_removal};
 use super::sides::{Allowance, Sides, split_allowed_impacts};
-use super::{CompileArgs, Format, build, options, print_line, test};
+use super::{CompileArgs, Format, build, options, print_json, print_line, test};
 use crate::base::compact::Order as _;
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Severity};
-use crate::compare::{Comparison, Impact};
+use crate::compare::Comparison;
 use crate::project::Target;
 use crate::{Compilation, disk};
 
@@ -58,12 +60,28 @@ struct Step {
     /// Plain text that explains the summary.
     details: String,
     changes: Option<Comparison>,
+    findings: Vec<Finding>,
 }
 
 impl Step {
     fn new(title: impl Into<String>, verdict: Verdict, summary: impl Into<String>) -> Self {
         let (title, summary) = (title.into(), summary.into());
-        Self { title, verdict, summary, details: String::new(), changes: None }
+        Self {
+            title,
+            verdict,
+            summary,
+            details: String::new(),
+            changes: None,
+            findings: Vec::new(),
+        }
+    }
+
+    fn json(&self) -> Value {
+        let losses = self.changes.as_ref().map_or(&[][..], |changes| &changes.losses);
+        json!({
+            "title": self.title, "result": self.verdict.as_str(), "summary": self.summary,
+            "details": self.details, "losses": losses,
+        })
     }
 
     /// A step that could not run.
@@ -96,10 +114,10 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         Ok(sites) => (Vec::new(), sites),
         Err(message) => (vec![Step::broken("Project", message)], Vec::new()),
     };
-    report(&sites, &common)?;
-    if let Some(file) = &arguments.sarif {
-        disk::replace(file, &format!("{:#}\n", sarif(parts(&sites))))?;
+    if matches!(common.format, Format::Human | Format::Github) {
+        report(&sites, &common)?;
     }
+
     if !sites.is_empty() {
         let quiet = CompileArgs { format: Format::Human, quiet: true, ..common.clone() };
         for (target, c) in &sites {
@@ -113,12 +131,37 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     if let Some(file) = &arguments.comment {
         disk::replace(file, &comment::markdown(&project_name(&common), passes, &steps))?;
     }
+    let findings = || steps.iter().flat_map(|step| &step.findings);
+    if let Some(file) = &arguments.sarif {
+        disk::replace(file, &format!("{:#}\n", sarif_with_losses(parts(&sites), findings())))?;
+    }
+
+    match common.format {
+        Format::Human => {}
+        Format::Json => _ = print_json(&document(&sites, passes, &steps))?,
+        Format::Sarif => _ = print_json(&sarif_with_losses(parts(&sites), findings()))?,
+        Format::Github => {
+            for finding in findings() {
+                print_line(&finding.github())?;
+            }
+        }
+    }
+
     let text = comment::text(passes, &steps);
     match common.format {
         Format::Human | Format::Github => drop(print_line(&text)?),
         Format::Json | Format::Sarif => eprintln!("{text}"),
     }
     Ok(i32::from(!passes))
+}
+
+/// The JSON of `aic check`, with the verdict and its steps.
+fn document(sites: &[(Target, Compilation)], passes: bool, steps: &[Step]) -> Value {
+    let diagnostics = sites.iter().map(|(_, c)| (c.diagnostics.as_slice(), &c.sources));
+    let mut document = json!(super::render::json(diagnostics));
+    document["passed"] = passes.into();
+    document["steps"] = steps.iter().map(Step::json).collect();
+    document
 }
 
 fn checked_sites(common: &CompileArgs) -> Result<Vec<(Target, Compilation)>, String> {
@@ -151,25 +194,22 @@ fn site_steps(
     let mut listed = Vec::from_iter(c.diagnostics.iter().filter(|d| d.severity > Severity::Advice));
     let sides = Sides::since(&arguments.base, Some(target.disk.root.join(entry)));
     let mut compare = || {
-        let Some((old, new)) = sides.read(common)?.pop().flatten() else {
-            let is_accepted = is_allowed(allowed, Impact::Unknown, [entry, ""]);
-            let verdict = if is_accepted { Verdict::NotChecked } else { Verdict::Failed };
-            let summary = format!(
-                "the design has errors at the merge base; pass `--allow unknown:{entry}` to accept \
-                this"
-            );
-            return Ok(Step::new(&title, verdict, summary));
-        };
+        let (old, new) = sides.read(common)?.pop().flatten().ok_or("the design has errors")?;
         let added = listed.iter().filter(|d| !is_known(d, &old)).count();
         checks.summary += &if added > 0 { format!(" ({added} new)") } else { String::new() };
         listed.retain(|d| !passes || !is_known(d, &old));
-        let changes = Changes::between(&old, &new, &arguments.helm, common)?;
-        let refusals = changes.refusals(allowed);
-        let is_accepted = refusals.is_empty() && !changes.design.losses.is_empty();
+        let changes = Changes::between(&old, &new, &arguments.helm, allowed, common)?;
+        let is_accepted = changes.passes() && !changes.design.losses.is_empty();
         let summary = changes.design.headline() + if is_accepted { " (accepted)" } else { "" };
-        let step = Step::new(&title, Verdict::of(refusals.is_empty()), summary);
+        let verdict = match changes.passes() {
+            true if old.has_errors => Verdict::NotChecked,
+            passes => Verdict::of(passes),
+        };
+
+        let step = Step::new(&title, verdict, summary);
         Ok(Step {
-            details: [changes.unrendered, refusals].concat().join("\n"),
+            details: changes.remarks().join("\n"),
+            findings: changes.findings(&new),
             changes: Some(changes.design),
             ..step
         })
@@ -193,14 +233,15 @@ fn diagnostic_line(d: &Diagnostic, target: &Target, c: &Compilation) -> String {
 }
 
 fn removed_sites(base: &str, allowed: &[Allowance]) -> Vec<Step> {
-    let step = |removed: &super::accept::Accepted| {
-        let (site, refusal) = (&removed.site, refused_removal(removed, allowed));
+    let step = |mut removed: super::accept::Accepted| {
+        let refusal = refused_removal(&mut removed, allowed);
+        let site = &removed.site;
         let verdict = Verdict::of(refusal.is_none());
         let step = Step::new(format!("Changes to {site}"), verdict, "The site is removed");
         Step { details: refusal.unwrap_or_default(), ..step }
     };
     match Sides::since(base, None).removed_sites() {
-        Ok(sites) => sites.iter().map(step).collect(),
+        Ok(sites) => sites.into_iter().map(step).collect(),
         Err(message) => vec![Step::broken("Sites", message)],
     }
 }

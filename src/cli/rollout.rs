@@ -2,6 +2,7 @@
 
 use clap::Args;
 
+use super::changes::Changes;
 use super::sides::{Sides, split_allowed_impacts};
 use super::{CompileArgs, Format, print_json, print_line};
 use crate::compare::{compare_for_report, rollout};
@@ -14,20 +15,37 @@ pub struct Arguments {
     #[arg(long)]
     script: bool,
     #[command(flatten)]
+    helm: super::helm::Helm,
+    #[command(flatten)]
     common: CompileArgs,
 }
 
 /// Runs the command.
 pub fn run(arguments: &Arguments) -> Result<i32, String> {
-    let (_, common) = split_allowed_impacts(&arguments.common);
+    let (allowed, common) = split_allowed_impacts(&arguments.common);
     let pairs = arguments.sides.read(&common)?;
-    arguments.sides.annotate(Vec::new(), &common)?;
+    arguments.sides.annotate(Vec::new(), &[], &common)?;
     if arguments.script && (pairs.len() > 1 || common.format == Format::Json) {
         return Err("--script prints one shell script; select one site, and omit --format".into());
     }
     for (old, new) in pairs.iter().flatten() {
+        if old.has_errors {
+            eprintln!("plan the rollout from the last revision that was applied to the cluster");
+            return Ok(1);
+        }
+
+        let changes = Changes::between(old, new, &arguments.helm, &allowed, &common)?;
+        changes.warnings.iter().for_each(|warning| eprintln!("{warning}"));
+
+        // The steps apply the whole difference at once, and leave a chart's objects to Helm.
         let sides = [&old.side(), &new.side()];
-        let comparison = compare_for_report(sides[0], sides[1])?.with_work(sides);
+        let losses = changes.losses().cloned().collect();
+        let mut comparison = match changes.update.is_some() || arguments.helm.render {
+            true => compare_for_report(sides[0], sides[1])?,
+            false => changes.design,
+        };
+        comparison.losses = losses;
+        let comparison = comparison.with_work(sides);
         if arguments.script {
             print_line(rollout::script(&comparison, &new.side()).trim_end())?;
             continue;

@@ -8,6 +8,7 @@ use clap::Args;
 
 use super::CompileArgs;
 use super::accept::{self, Accepted};
+use super::annotations::{Finding, sarif_with_losses};
 use super::options::{compile, compile_revision};
 use crate::base::{Sources, parallel};
 use crate::bundle::saved::SavedBundle;
@@ -45,6 +46,9 @@ pub struct LoadedSide {
     pub written_by: Option<String>,
     /// Whether the bundle was loaded from disk, and cannot be checked for edits.
     lacks_checksums: bool,
+    /// Whether this is a revision whose design has errors. It has no files.
+    pub has_errors: bool,
+    lock: LockState,
     /// The text of `aic.accept` in this revision. A bundle has none.
     acceptances: Option<String>,
     paths: BTreeSet<String>,
@@ -53,7 +57,42 @@ pub struct LoadedSide {
     _revision: Option<Revision>,
 }
 
+#[derive(Clone, Copy, PartialEq)]
+enum LockState {
+    /// The side is not a valid design.
+    Unknown,
+    Absent,
+    /// The plan has assignments that the file lacks.
+    Stale,
+    Current,
+}
+
+impl LockState {
+    fn of(c: &Compilation) -> Self {
+        let lock = &c.design.lock;
+        if c.has_errors() {
+            Self::Unknown
+        } else if !lock.exists {
+            Self::Absent
+        } else if crate::lock::is_recorded(lock, crate::lock::planned(&c.design, &c.topology)) {
+            Self::Current
+        } else {
+            Self::Stale
+        }
+    }
+}
+
 impl LoadedSide {
+    pub fn lock_problem(&self, old: &Self) -> Option<String> {
+        let problem = match (old.lock, self.lock) {
+            (LockState::Current | LockState::Stale, LockState::Absent) => {
+                "was deleted, so later changes can renumber the cluster; restore it from Git"
+            }
+            (_, LockState::Stale) => "lacks new assignments; run `aic lock` and commit the file",
+            _ => return None,
+        };
+        Some(format!("the lock file of {} {problem}", self.name))
+    }
     /// Returns the view that the comparison reads.
     pub fn side(&self) -> Side<'_> {
         Side { paths: self.paths.clone(), texts: &*self.texts }
@@ -65,16 +104,19 @@ impl LoadedSide {
         let target = self.compiled.as_ref().map(|(target, _)| target);
         let site = target.map_or("cluster.aic", |target| &target.entry);
         let Some(new) = self.acceptances.as_deref().filter(|text| !text.is_empty()) else {
-            return Accepted::new(site, "", "");
+            return Accepted::new(site, "", "", |_| false);
         };
 
         let committed = || Revision::open(&target?.disk.root, "HEAD").ok()?.read(accept::FILE);
-        Accepted::new(site, &old.acceptances.clone().or_else(committed).unwrap_or_default(), new)
+        let old = old.acceptances.clone().or_else(committed).unwrap_or_default();
+        let sites = project::targets(None).unwrap_or_default();
+        Accepted::new(site, &old, new, |name| sites.iter().any(|other| other.entry == name))
     }
 
     /// Frees the design and its plan. A comparison needs only the files and the diagnostics.
     fn without_plan(mut self) -> Self {
         if let Some((_, c)) = &mut self.compiled {
+            self.lock = LockState::of(c);
             (c.design, c.topology, c.nodes) = Default::default();
         }
         self
@@ -89,6 +131,8 @@ pub fn load_bundle(folder: &Path) -> Option<LoadedSide> {
         compiled: None,
         written_by: bundle.written_by.clone(),
         lacks_checksums: bundle.lacks_checksums(),
+        has_errors: false,
+        lock: LockState::Unknown,
         acceptances: None,
         _revision: None,
         paths: bundle.paths.clone(),
@@ -125,6 +169,8 @@ fn empty_side(name: &str) -> LoadedSide {
         compiled: None,
         written_by: None,
         lacks_checksums: false,
+        has_errors: false,
+        lock: LockState::Unknown,
         acceptances: None,
         _revision: None,
         paths: BTreeSet::new(),
@@ -148,6 +194,8 @@ pub fn build_side(
         compiled: Some((target, compilation)),
         written_by: None,
         lacks_checksums: false,
+        has_errors: false,
+        lock: LockState::Unknown,
         acceptances: None,
         _revision: None,
         paths: files.into_keys().collect(),
@@ -192,12 +240,22 @@ impl Sides {
     pub fn annotate(
         &self,
         mut designs: Vec<(Target, Compilation)>,
+        losses: &[Finding],
         common: &CompileArgs,
     ) -> Result<(), String> {
         designs.extend(
             self.invalid.lock().map(|mut all| std::mem::take(&mut *all)).unwrap_or_default(),
         );
-        if designs.is_empty() { Ok(()) } else { super::check::report(&designs, common) }
+        if designs.is_empty() {
+            return Ok(());
+        }
+        if common.format == super::Format::Sarif {
+            return super::print_json(&sarif_with_losses(super::check::parts(&designs), losses))
+                .map(drop);
+        }
+
+        super::check::report(&designs, common)?;
+        losses.iter().try_for_each(|loss| super::print_line(&loss.github()).map(drop))
     }
 
     /// The sites of the old revision that the project no longer has, each with its new lines in
@@ -220,7 +278,7 @@ impl Sides {
         let mut sites = project::entries_in(&revision)?;
         sites.retain(|site| !kept.contains(site));
         let (old, new) = (acceptances(&revision)?, acceptances(&targets[0].disk)?);
-        Ok(sites.iter().map(|site| Accepted::new(site, &old, &new)).collect())
+        Ok(sites.iter().map(|site| Accepted::new(site, &old, &new, |_| true)).collect())
     }
 
     /// Returns both arguments if they are existing paths, which can be compared without a project.
@@ -298,7 +356,8 @@ impl Sides {
             Some(revision) => compile_revision(revision, target, common)?,
             None => compile(target, common)?,
         };
-        if let Some(revision) = revision
+        let old_revision = revision.filter(|_| self.new.as_deref() != Some(name));
+        if let Some(revision) = old_revision
             && let Some(bundle) = committed_bundle(revision, target, common)
         {
             let side = LoadedSide {
@@ -318,6 +377,16 @@ impl Sides {
                 "{name}: {}; a design with errors cannot be compared",
                 super::check::verdict(&compilation)
             );
+            // A repair or a revert must be able to pass.
+            if let Some(revision) = old_revision {
+                let human = CompileArgs { format: super::Format::Human, ..common.clone() };
+                super::check::report(&[(target.clone(), compilation)], &human)?;
+
+                let acceptances = Some(acceptances(revision)?);
+                let side = LoadedSide { has_errors: true, acceptances, ..empty_side(name) };
+                return Ok(Some(Pending::Built(side.into())));
+            }
+
             match self.invalid.lock() {
                 Ok(mut all) if common.format == super::Format::Sarif => {
                     all.push((target.clone(), compilation))
@@ -348,8 +417,9 @@ fn committed_bundle(
         return None;
     }
 
-    let out = target.as_of(revision).ok()?.out;
-    let out = out.strip_prefix(&target.disk.root).ok()?;
+    let here = std::env::current_dir().ok()?;
+    let out = here.join(target.as_of(revision).ok()?.out);
+    let out = out.strip_prefix(here.join(&target.disk.root)).ok()?;
     let origins = revision.read(&out.join("aic.map.json").to_string_lossy())?;
     if !origins.contains(&format!("\"{}:", target.entry)) {
         return None;

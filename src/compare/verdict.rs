@@ -8,7 +8,7 @@ use super::{Change, ChangeKind, Comparison, Impact, released};
 use crate::base::names::{count_of, some_of};
 
 /// Something that the old revision provides and the new one does not.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Loss {
     /// What is lost. A line of `aic.accept` names it.
@@ -17,6 +17,10 @@ pub struct Loss {
     pub message: String,
     /// The source location, in the old design if the declaration is gone.
     pub line: Option<String>,
+    /// A checksum of all that is lost, so that a line of `aic.accept` covers no larger loss.
+    pub(crate) extent: String,
+    /// The reason for which the loss is accepted.
+    pub(crate) accepted: Option<String>,
     /// The index of the change that fails for the same reason. `--allow` accepts both together.
     #[serde(skip)]
     pub(crate) change: Option<usize>,
@@ -39,7 +43,34 @@ impl Source {
     }
 }
 
+fn checksum(text: &str) -> String {
+    format!("{:08x}", xxhash_rust::xxh3::xxh3_64(text.as_bytes()) >> 32)
+}
+
 impl Loss {
+    /// The message with its acceptance, as every report prints it.
+    pub(crate) fn text(&self) -> String {
+        match &self.accepted {
+            Some(reason) => format!("{} (accepted: {reason})", self.message),
+            None => self.message.clone(),
+        }
+    }
+
+    /// Stands for the unknown losses since a revision that cannot be compiled.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn of_invalid_base(new: &super::Side) -> Self {
+        let files =
+            new.paths.iter().filter(|path| *path == "plan.json" || path.starts_with("kubernetes/"));
+        Self {
+            subject: "the comparison with the old revision".into(),
+            message: "The old revision has errors, so its losses are not checked.".into(),
+            line: None,
+            extent: checksum(&String::from_iter(files.filter_map(|path| new.read(path)))),
+            accepted: None,
+            change: None,
+            topic: super::Topic::Other,
+        }
+    }
     pub(super) fn new(
         lost: Lost,
         changes: &[Change],
@@ -67,6 +98,8 @@ impl Loss {
 
         Self {
             subject: lost.subject.replace(char::is_control, " "),
+            extent: checksum(&format!("{message}\n{}", lost.items.join("\n"))),
+            accepted: None,
             message,
             topic: lost.topic,
             line: change.and_then(|index| changes[index].line.clone()).or(Some(declared)),
@@ -79,6 +112,12 @@ impl Change {
     /// Whether the change fails a review by itself, whatever is lost.
     pub(crate) fn fails(&self) -> bool {
         self.impact.is_gated() && !self.is_unchecked
+    }
+
+    /// Like [`Loss::extent`]. It covers only what a report shows.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn extent(&self) -> String {
+        checksum(&serde_json::to_string(&self.what).unwrap_or_default())
     }
 
     /// The object's name, or else the file's path.

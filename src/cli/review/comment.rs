@@ -2,7 +2,7 @@
 
 use super::{Step, Verdict};
 use crate::base::compact::Order as _;
-use crate::base::escape::{code, markup};
+use crate::base::escape::{code, markup, prose};
 use crate::base::text::boundary;
 use crate::compare::report::markdown::{MARK, MAX_COMMENT_LEN, body};
 use crate::compare::report::text::brief;
@@ -64,8 +64,7 @@ fn share(mut space: usize, sections: &mut [(&Step, String)]) {
 
 fn row(step: &Step) -> String {
     let bold = if step.verdict == Verdict::Passed { "" } else { "**" };
-    let [title, summary] =
-        [&step.title, &step.summary].map(|text| markup(text).replace('|', "\\|"));
+    let [title, summary] = [&step.title, &step.summary].map(|text| prose(text).replace('|', "\\|"));
     format!("| {title} | {bold}{}{bold} | {summary} |\n", step.verdict.as_str())
 }
 

@@ -62,18 +62,32 @@ impl Guarantee {
         Self::Entries(names.into_iter().map(|name| (name, String::new())).collect())
     }
 
+    /// The entries, clients or permissions that `new` lacks.
+    fn lost_items(&self, new: Option<&Self>) -> Vec<String> {
+        match (self, new) {
+            (Self::Entries(old), None) => old.keys().cloned().collect(),
+            (Self::Entries(old), Some(Self::Entries(new))) => lost_entries(old, new),
+            (Self::Clients(old), Some(Self::Clients(new))) => lost_clients(old, new),
+            (Self::Permissions(old), Some(Self::Permissions(new))) => lost_permissions(old, new),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Like [`Self::lost_items`], but also changes if a range of clients shrinks further.
+    fn extent(&self, new: Option<&Self>) -> Vec<String> {
+        let mut items = self.lost_items(new);
+        if let Some(Self::Clients(remaining)) = new {
+            items.extend(remaining.iter().map(IpNet::to_string));
+        }
+        items
+    }
+
     /// The end of a sentence that says what `new` lacks.
     fn shortfall(&self, new: Option<&Self>) -> Option<String> {
         match (self, new) {
             (Self::Anchor | Self::Has(_, false), _) | (Self::Image(_), None) => None,
-            (Self::Entries(old), None) => loses(old.keys().cloned().collect()),
+            (Self::Entries(_), None) => loses(self.lost_items(None)),
             (_, None) => Some("no longer exists".into()),
-
-            (Self::Entries(old), Some(Self::Entries(new))) => loses(lost_entries(old, new)),
-            (Self::Clients(old), Some(Self::Clients(new))) => loses(lost_clients(old, new)),
-            (Self::Permissions(old), Some(Self::Permissions(new))) => {
-                loses(lost_permissions(old, new))
-            }
 
             (
                 Self::AtLeast { amount: old, shown: from },
@@ -95,7 +109,7 @@ impl Guarantee {
             | (Self::Entries(_), Some(Self::AtLeast { .. })) => {
                 Some("cannot be compared with its previous value".into())
             }
-            _ => None,
+            _ => loses(self.lost_items(new)),
         }
     }
 }
@@ -169,17 +183,23 @@ impl From<&str> for Source {
     }
 }
 
-/// What a fact is about, for the code that treats some losses differently.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// What a fact is about. Reports list the losses in this order.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Topic {
-    /// A quota, or a node for a pod.
-    Capacity,
-    /// The host that has the data of a volume.
-    LocalData,
+    /// New addresses come first, because they can cause other losses.
+    Addresses,
     /// A namespace with all of its objects.
     Namespace(String),
+    /// A volume, or a property that protects its data.
+    Data,
+    /// The host that has the data of a volume.
+    LocalData,
+    /// A gateway's route, with its authentication.
+    Route,
     #[default]
     Other,
+    /// A quota, or a node for a pod.
+    Capacity,
 }
 
 pub struct Fact {
@@ -214,6 +234,8 @@ pub struct Lost {
     pub subject: String,
     /// The rest of the sentence.
     pub event: String,
+    /// All that is lost, if the sentence can name only a part.
+    pub items: Vec<String>,
     pub old: Source,
     /// `None` if the source no longer exists.
     pub new: Option<Source>,
@@ -260,6 +282,13 @@ impl Facts {
             .then_some(event)
     }
 
+    /// Adds the facts of `other`, which are all about one topic.
+    pub fn append(&mut self, other: Self, topic: Topic) {
+        for (subject, fact) in other.0 {
+            self.0.insert(subject, Fact { topic: topic.clone(), ..fact });
+        }
+    }
+
     fn is_removed(&self, subject: &str, new: &Self) -> bool {
         self.0.contains_key(subject) && !new.0.contains_key(subject)
     }
@@ -285,6 +314,7 @@ impl Facts {
             let source = new.0.get(subject).map(|fact| fact.source.clone());
             losses.push(Lost {
                 topic: fact.topic.clone(),
+                items: fact.guarantee.extent(new.0.get(subject).map(|fact| &fact.guarantee)),
                 subject: subject.clone(),
                 event,
                 old: fact.source.clone(),
@@ -301,6 +331,7 @@ impl Facts {
             );
             losses.push(Lost {
                 topic: Topic::Namespace(old.name.clone()),
+                items: contents,
                 subject,
                 event,
                 old,

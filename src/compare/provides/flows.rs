@@ -101,6 +101,7 @@ pub fn losses<'a>(old: &'a World<'a>, new: &'a World<'a>) -> Vec<Lost> {
                 topic: Topic::Other,
                 subject,
                 event: format!("loses {}{more}", flows[0]),
+                items: flows,
                 old,
                 new,
             });

@@ -90,7 +90,8 @@ pub fn renumbered(old: &World, new: &World) -> Option<Lost> {
         some_of(&moves)
     );
     Some(Lost {
-        topic: Topic::Other,
+        topic: Topic::Addresses,
+        items: moves,
         subject: "the addresses of running nodes".into(),
         event,
         old: source.clone(),

@@ -47,6 +47,7 @@ pub fn losses<'a>(old: &'a World<'a>, new: &'a World<'a>) -> Vec<Lost> {
             .or_else(|| stranded_pods(&before, &after, claim));
         losses.extend(event.map(|event| Lost {
             topic: Topic::LocalData,
+            items: Vec::new(),
             subject: format!("{HOST_OF}{}", claim.title()),
             event,
             old: claim.owner.into(),

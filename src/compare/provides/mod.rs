@@ -47,19 +47,25 @@ pub(super) fn losses(sides: [&Side; 2], plans: [&Plan; 2]) -> Result<Vec<Lost>, 
     let mut facts = worlds.each_ref().map(|world| {
         let mut facts = Facts::default();
         world.add_anchors(&mut facts);
-        volumes::add(world, &mut facts);
+        let mut of_volumes = Facts::default();
+        volumes::add(world, &mut of_volumes);
+        facts.append(of_volumes, Topic::Data);
         services::add(world, &mut facts);
         access::add(world, &mut facts);
         capacity::add(world, &mut facts);
         hosts::add(world, old, &mut facts);
         facts
     });
-    routes::add([old, new], &mut facts);
-
-    // Renumbering comes first, because it can cause other losses.
+    let mut of_routes = Default::default();
+    routes::add([old, new], &mut of_routes);
+    for (facts, routes) in facts.iter_mut().zip(of_routes) {
+        facts.append(routes, Topic::Route);
+    }
     let mut losses = Vec::from_iter(hosts::renumbered(old, new));
     losses.extend(facts[0].lost_in(&facts[1]));
     losses.extend(local_data::losses(old, new));
     losses.extend(flows::losses(old, new));
+    // Within a topic, what is gone comes before what is reduced.
+    losses.sort_by_key(|lost| (lost.topic.clone(), lost.new.is_some()));
     Ok(losses)
 }

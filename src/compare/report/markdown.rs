@@ -22,7 +22,10 @@ pub fn markdown(comparison: &Comparison, title: &str) -> String {
 /// Renders the changes that fit in about `limit` bytes.
 pub(crate) fn body(comparison: &Comparison, limit: usize) -> String {
     let mut out = String::new();
-    if comparison.changes.is_empty() && comparison.cluster.is_empty() {
+    if comparison.changes.is_empty()
+        && comparison.cluster.is_empty()
+        && comparison.losses.is_empty()
+    {
         return out + "No changes to the bundle.\n";
     }
     let sections = sections(comparison);
@@ -53,7 +56,7 @@ fn summary(comparison: &Comparison, sections: &[Section], limit: usize) -> Strin
             break;
         }
         let line = loss.line.as_ref().map_or(String::new(), |line| format!(" ({})", code(line)));
-        let _ = writeln!(out, "- **Lost:** {}{line}", markup(&loss.message));
+        let _ = writeln!(out, "- **Lost:** {}{line}", crate::base::escape::prose(&loss.text()));
     }
 
     out.extend(comparison.interruption().map(|text| format!("- **{}**\n", markup(&text))));

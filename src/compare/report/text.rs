@@ -40,7 +40,10 @@ fn render<const N: usize>(
     colour: bool,
     is_brief: [bool; N],
 ) -> [String; N] {
-    if comparison.changes.is_empty() && comparison.cluster.is_empty() {
+    if comparison.changes.is_empty()
+        && comparison.cluster.is_empty()
+        && comparison.losses.is_empty()
+    {
         return is_brief.map(|_| "no difference".into());
     }
     let (harmless, disruptive): (Vec<_>, Vec<_>) =
@@ -84,7 +87,7 @@ impl TextWriter {
             self.line(&format!(
                 "{} {}{}",
                 self.paint(RED, "Lost:"),
-                loss.message,
+                loss.text(),
                 self.paint(FAINT, &line)
             ));
         }

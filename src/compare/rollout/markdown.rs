@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::{Part, Step};
+use super::{Part, Step, losses};
 use crate::base::names::count_of;
 
 /// Starts the comment above the commands of a batch.
@@ -25,12 +25,17 @@ pub fn markdown(steps: &[Step], title: &str) -> String {
     if steps.iter().flat_map(|step| &step.commands).any(|line| line.starts_with("(cd ansible")) {
         let _ = writeln!(out, "\n{ANSIBLE}");
     }
-    out.extend(steps.iter().zip(1..).map(|(step, number)| section(step, number)));
+    let has_losses = steps[0].title == losses::TITLE;
+    out.extend(steps.iter().zip(1..).map(|(step, number)| section(step, number, has_losses)));
     out
 }
 
-fn section(step: &Step, number: usize) -> String {
-    let mut out = format!("\n## {number}. {}\n\n{}.\n\n", step.title, step.impact.title());
+fn section(step: &Step, number: usize, has_losses: bool) -> String {
+    let caption = losses::caption(&step.title, step.impact, has_losses);
+    let mut out = format!("\n## {number}. {}\n\n{caption}.\n\n", step.title);
+    if step.title == losses::TITLE {
+        return out + &format!("```text\n{}\n```\n", step.commands.join("\n"));
+    }
     if !step.changes.is_empty() {
         let _ = writeln!(out, "This step changes {}.\n", shortened(&step.changes));
     }

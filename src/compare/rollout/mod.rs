@@ -8,6 +8,7 @@ mod batches;
 mod claims;
 mod gpus;
 mod hosts;
+mod losses;
 mod markdown;
 mod members;
 mod network;
@@ -86,6 +87,11 @@ enum Action {
     /// The reason why the rollout cannot continue, and the changes that cause it.
     Stop(String, Vec<String>),
     Note(String),
+    /// A loss that a later action causes. A script asks unless it is accepted.
+    Lose {
+        text: String,
+        is_accepted: bool,
+    },
     /// The start of the actions for some hosts. A script asks before it.
     Batch(String),
 }
@@ -116,6 +122,7 @@ impl Action {
                 std::iter::once(comment(&format!("{label}: {text}"))).chain(items).collect()
             }
             Self::Note(text) => vec![comment(text)],
+            Self::Lose { text, .. } => vec![comment(&format!("Lost: {text}"))],
             Self::Batch(text) => vec![comment(&format!("{}{text}", markdown::BATCH))],
         }
     }
@@ -276,8 +283,9 @@ impl<'a> Rollout<'a> {
             (self.network(), self.infrastructure())
         };
         let mut tasks = vec![
-            self.hand_over(),
+            self.losses(),
             self.review(),
+            self.hand_over(),
             self.revoke_access(),
             self.admission(),
             self.prerequisites(),

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::super::{ChangeKind, Comparison, Impact, Side};
-use super::{Action, Rollout, Task};
+use super::{Action, Rollout, Task, losses};
 use crate::base::escape::shell_word;
 
 /// The script for the changes that lead to the bundle `new`.
@@ -33,7 +33,8 @@ fn body(tasks: &[Task]) -> String {
     let mut out = String::new();
     let mut number = 0;
     for (task, index) in tasks.iter().zip(1..) {
-        let title = format!("{index}/{}: {}. {}.", tasks.len(), task.title, task.impact.title());
+        let caption = losses::caption(&task.title, task.impact, tasks[0].title == losses::TITLE);
+        let title = format!("{index}/{}: {}. {caption}.", tasks.len(), task.title);
         let function = if task.impact == Impact::None { "step" } else { "disruptive_step" };
         let _ = writeln!(out, "\n{function} {}", shell_word(&title));
 
@@ -50,6 +51,10 @@ fn statement(action: &Action, number: usize) -> String {
         Action::Run(command) => format!("if begin {number}; then\n  {command}\n  finish\nfi"),
         Action::Do(text, items) => format!("by_hand {number} {}", arguments(text, items)),
         Action::Stop(text, items) => format!("refuse {}", arguments(text, items)),
+        Action::Lose { text, is_accepted } => {
+            let state = if *is_accepted { "accepted" } else { "open" };
+            format!("loss {number} {state} {}", quoted(text))
+        }
         Action::Note(text) => format!("note {}", quoted(text)),
         Action::Batch(text) => format!("batch {}", quoted(text)),
     }

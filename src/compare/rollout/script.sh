@@ -3,7 +3,7 @@
 # failure. Run it again to resume.
 #
 # Usage: sh rollout.sh [--yes] [BUNDLE]
-#   --yes   Do not ask before disruptive steps. Work by hand still needs an answer.
+#   --yes   Do not ask before losses and disruptive steps. Work by hand still needs an answer.
 #   BUNDLE  The directory of the new bundle. The default is build.
 # The playbooks read ANSIBLE_INVENTORY, ANSIBLE_REMOTE_USER and ANSIBLE_BECOME_ASK_PASS.
 # shellcheck disable=SC2016 # Instructions contain backticks.
@@ -49,7 +49,10 @@ ask() {
 heading='' notes='' question='' current='' is_started=''
 step() { heading="Step $1" notes='' question=''; }
 disruptive_step() { heading="Step $1" notes='' question='Start this step?'; }
-batch() { notes="Batch $1" question='Start this batch?'; }
+batch() {
+  note "Batch $1"
+  question='Start this batch?'
+}
 note() { notes="${notes:+$notes
 }$1"; }
 
@@ -85,6 +88,12 @@ by_hand() {
   shift 2
   [ $# = 0 ] || printf '  %s\n' "$@"
   ask 'Is this done?'
+  finish
+}
+loss() {
+  begin "$1" || return 0
+  printf 'Lost: %s\n' "$3"
+  [ "$2" = accepted ] || [ -n "$yes" ] || ask 'Accept this loss?'
   finish
 }
 refuse() {
