@@ -11,6 +11,7 @@ pub mod names;
 pub mod parallel;
 pub mod quantity;
 pub(crate) mod records;
+pub(crate) mod redact;
 pub mod sheet;
 pub mod source;
 pub mod table;

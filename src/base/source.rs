@@ -93,9 +93,12 @@ impl SourceMap {
                         .for_each(|found| bytes[found.range()].fill(b'*')),
                     None => bytes.fill(b'*'),
                 }
+                for range in super::redact::secret_ranges(&source.text) {
+                    bytes[range].fill(b'*');
+                }
                 String::from_utf8_lossy(&bytes).into()
             };
-            self.files.iter().filter(|_| !self.credentials.is_empty()).map(hide).collect()
+            self.files.iter().map(hide).collect()
         });
         all.get(file.0 as usize).unwrap_or(&self.get(file).text).clone()
     }

@@ -134,7 +134,11 @@ fn print_origin(
     document: &Document,
     field: &str,
 ) -> Result<(), String> {
-    let Some((pointer, value)) = get_field(&document.value, field) else {
+    let mut object = document.value.clone();
+    let name = name_of(&object).unwrap_or_default();
+    crate::compare::hide(&name, &Default::default(), Some(&mut object), "secret");
+
+    let Some((pointer, value)) = get_field(&object, field) else {
         return Err(format!("{path} has no field `{field}`"));
     };
     print_line(&format!("{}  ({path})", heading(path, &document.value, field, value)))?;

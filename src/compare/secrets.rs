@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::fields::{Field, Path, Step};
 use super::{Change, ChangeKind};
+use crate::base::redact;
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
 const LAST_APPLIED: &str = "metadata.annotations.kubectl_kubernetes_io/last-applied-configuration";
@@ -32,10 +33,13 @@ pub(super) fn hide_in_change(change: &mut Change) {
     }
 
     // A template is not YAML, and a hunk does not show whether it is in a Secret.
-    if is_chart && let ChangeKind::Lines { pieces, .. } = &mut change.what {
+    if let ChangeKind::Lines { pieces, .. } = &mut change.what {
         for piece in pieces {
             for (text, side) in [(&mut piece.old, "old"), (&mut piece.new, "new")] {
-                *text = format!("({side} value hidden)\n").repeat(text.lines().count());
+                *text = match is_chart {
+                    true => format!("({side} value hidden)\n").repeat(text.lines().count()),
+                    false => redact::urls(text, "***").into_owned(),
+                };
             }
         }
     }
@@ -44,6 +48,17 @@ pub(super) fn hide_in_change(change: &mut Change) {
 fn hide_in_field(object: &str, field: &mut Field, is_opaque: bool) {
     let pointer = field.path.pointer();
     let keys = Vec::from_iter(pointer.split('/'));
+
+    // Hidden items say nothing, so only those that differ are listed.
+    if is_opaque
+        && let (Some(Value::Array(old)), Some(Value::Array(new))) = (&mut field.old, &mut field.new)
+    {
+        let common = Vec::from_iter(old.iter().filter(|item| new.contains(item)).cloned());
+        if common.len() < old.len().max(new.len()) {
+            old.retain(|item| !common.contains(item));
+            new.retain(|item| !common.contains(item));
+        }
+    }
     for (value, side) in [(&mut field.old, "old"), (&mut field.new, "new")] {
         hide(object, &field.path, value.as_mut(), side);
         if is_opaque && let Some(value) = value {
@@ -76,6 +91,7 @@ fn hide_unknown(keys: &[&str], value: &mut Value, side: &str) {
             _,
             ["kind"]
             | [.., "image"]
+            | [.., "labels", "helm.sh~1chart" | "app.kubernetes.io~1version"]
             | [.., "image", "tag"]
             | [.., "chart", "spec", "version"]
             | [.., "source", "targetRevision"],
@@ -89,9 +105,37 @@ fn hide_unknown(keys: &[&str], value: &mut Value, side: &str) {
     }
 }
 
+/// Hides the credentials that any object can have. `name` is that of the variable or the key.
+fn hide_credentials(name: &str, value: &mut Value, side: &str) {
+    match value {
+        Value::String(text) if redact::is_private(name, text) => {
+            *text = format!("({side} value hidden)")
+        }
+        Value::String(text) => *text = redact::urls(text, "***").into_owned(),
+        Value::Array(items) => items.iter_mut().for_each(|item| hide_credentials(name, item, side)),
+        Value::Object(map) => {
+            let variable = map.get("name").and_then(Value::as_str).unwrap_or_default().to_owned();
+            for (key, inner) in map {
+                hide_credentials(if key == "value" { &variable } else { key }, inner, side);
+            }
+        }
+        _ => {}
+    }
+}
+
 /// Replaces the secret strings in `value`, which is at `path` in the object. Keys remain visible.
-pub(super) fn hide(object: &str, path: &Path, value: Option<&mut Value>, side: &str) {
-    let Some(value) = value.filter(|_| object.starts_with("Secret ")) else { return };
+pub(crate) fn hide(object: &str, path: &Path, value: Option<&mut Value>, side: &str) {
+    let Some(value) = value else { return };
+    let name = match &path.0[..] {
+        [.., Step::Element(_, name, _), Step::Key(_)] => name,
+        [.., Step::Key(name)] => name,
+        _ => "",
+    };
+    hide_credentials(name, value, side);
+
+    if !object.starts_with("Secret ") {
+        return;
+    }
     if let Value::Object(map) = value {
         for (key, inner) in map {
             let mut path = path.clone();

@@ -92,6 +92,7 @@ impl Loss {
 
         let mut message =
             format!("{} {}.", lost.subject, lost.event).replace(char::is_control, " ");
+        message = crate::base::redact::urls(&message, "***").into_owned();
         if let Some(first) = message.get_mut(..1) {
             first.make_ascii_uppercase();
         }

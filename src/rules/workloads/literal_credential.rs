@@ -1,3 +1,4 @@
+use crate::base::redact::is_credential;
 use crate::base::{Report, Severity};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 
@@ -10,17 +11,6 @@ pub static RULE: Rule = Rule {
     on_manifests: &[Standalone],
     ..rule!("literal-credential")
 };
-
-const SUFFIXES: [&str; 5] =
-    ["HF_TOKEN", "HUB_TOKEN", "_API_TOKEN", "_API_KEY", "SECRET_ACCESS_KEY"];
-const PREFIXES: [&str; 4] = ["hf_", "nvapi-", "ghp_", "sk-"];
-
-fn is_credential(name: &str, value: &str) -> bool {
-    let is_literal = value.len() >= 8 && !value.contains(['$', '<', '{', ' ']);
-    is_literal
-        && (SUFFIXES.iter().any(|suffix| name.ends_with(suffix))
-            || value.len() >= 32 && PREFIXES.iter().any(|prefix| value.starts_with(prefix)))
-}
 
 /// Keys have a long random part. Self-hosted servers often get dummies such as `not-needed`.
 fn looks_random(value: &str) -> bool {

@@ -1,0 +1,76 @@
+//! Recognizes credentials, for source excerpts, comparisons and rollouts alike.
+
+use std::borrow::Cow;
+use std::ops::Range;
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use super::text::regex;
+
+const SUFFIXES: [&str; 5] =
+    ["HF_TOKEN", "HUB_TOKEN", "_API_TOKEN", "_API_KEY", "SECRET_ACCESS_KEY"];
+const PREFIXES: [&str; 4] = ["hf_", "nvapi-", "ghp_", "sk-"];
+
+/// Whether an environment variable has a literal token or key.
+pub(crate) fn is_credential(name: &str, value: &str) -> bool {
+    let is_literal = value.len() >= 8 && !value.contains(['$', '<', '{', ' ']);
+    is_literal
+        && (SUFFIXES.iter().any(|suffix| name.ends_with(suffix))
+            || value.len() >= 32 && PREFIXES.iter().any(|prefix| value.starts_with(prefix)))
+}
+
+/// Whether a report hides a variable. A wrong guess costs less here than in a diagnostic.
+pub(crate) fn is_private(name: &str, value: &str) -> bool {
+    is_credential(name, value)
+        || ["PASSWORD", "SECRET", "TOKEN"].iter().any(|end| name.ends_with(end))
+}
+
+static URL_PASSWORD: LazyLock<Regex> = LazyLock::new(|| regex(r#"(://[^\s/:"']*:)([^\s/"]+)@"#));
+
+/// Replaces the password of each URL in a text.
+pub(crate) fn urls<'a>(text: &'a str, replacement: &str) -> Cow<'a, str> {
+    if !text.contains('@') {
+        return text.into();
+    }
+    URL_PASSWORD.replace_all(text, format!("${{1}}{replacement}@"))
+}
+
+/// The parts of a source file to hide. It works on the text, which can have syntax errors.
+pub(crate) fn secret_ranges(text: &str) -> Vec<Range<usize>> {
+    static SECRET: LazyLock<Regex> = LazyLock::new(|| regex(r#"(?m)kind"?: *["']?Secret\b"#));
+
+    let passwords = URL_PASSWORD.captures_iter(text).filter_map(|found| found.get(2));
+    let mut ranges = Vec::from_iter(passwords.map(|password| password.range()));
+
+    let mut start = 0;
+    for document in text.split_inclusive("\n---") {
+        if SECRET.is_match(document) {
+            ranges.extend(data_values(document, start));
+        }
+        start += document.len();
+    }
+    ranges
+}
+
+/// The values from `data` or `stringData` up to the next field of a Secret. Keys stay visible.
+fn data_values(document: &str, start: usize) -> Vec<Range<usize>> {
+    static MAP: LazyLock<Regex> = LazyLock::new(|| regex(r#"\b(stringD|d)ata"?:"#));
+    static KEY: LazyLock<Regex> =
+        LazyLock::new(|| regex(r#"[\n{,] *("[\w.-]+":|[\w.-]+:(?: |(?m:$)))|\n"#));
+    static END: LazyLock<Regex> =
+        LazyLock::new(|| regex(r"\n(apiVersion:|kind:|metadata:|type:|immutable:|- |---)"));
+
+    let mut ranges = Vec::new();
+    for map in MAP.find_iter(document) {
+        let end = END.find_at(document, map.end()).map_or(document.len(), |next| next.start());
+
+        let mut from = map.end();
+        for key in KEY.find_iter(&document[from..end]) {
+            ranges.push(start + from..start + map.end() + key.start());
+            from = map.end() + key.end();
+        }
+        ranges.push(start + from..start + end);
+    }
+    ranges
+}
