@@ -9,9 +9,9 @@ use serde_json::Value;
 use super::disks;
 use super::fields::{self, Field, Path, Step};
 use super::files::{self, Difference, File};
-use super::host_drivers::Upgrade;
 use super::impact::manifest_releases::Paths;
 use super::impact::{self, Fact, UNKNOWN, When, gitops, overrides, versions};
+use super::machines;
 use super::objects::{self, Object, Objects, kind_of};
 use super::provenance::{Override, Provenance};
 use super::rail_policies;
@@ -33,7 +33,7 @@ pub(super) const OLD_BUNDLE: &str = "Old bundle";
 
 /// The starts of the `object` names of other changes in plan.json.
 pub(super) const HOSTS_OF: &str = "Hosts of ";
-pub(super) const DRIVER_OF: &str = "GPU driver of pool ";
+pub(super) const MACHINE: &str = "Machine ";
 pub(super) const ALLOCATION_OF: &str = "GPU allocation of pool ";
 pub(super) const RELEASE: &str = "Release ";
 pub(super) const DISKS_OF: &str = "Disks ";
@@ -90,11 +90,9 @@ pub(super) fn changes(
     for (subject, hosts, fact) in super::holders::losses(old, [before, after]) {
         analyzer.setting(&format!("{HOSTS_OF}{subject}"), "hosts", [&hosts.join(", "), ""], fact);
     }
-    analyzer.disks();
+    let with_new_disks = analyzer.disks();
     analyzer.allocators();
-    for upgrade in super::host_drivers::upgrades(old, new)? {
-        analyzer.host_driver(upgrade);
-    }
+    analyzer.machines(&with_new_disks)?;
     for super::releases::Risk { release, field, values: [old, new], fact } in
         super::releases::risks(old, new)
     {
@@ -196,14 +194,27 @@ impl ImpactAnalyzer<'_> {
     }
 
     fn objects(&mut self, old_objects: &Objects, new_objects: &Objects) {
-        let removed = old_objects.without(new_objects);
-        let renamed = objects::renames(&removed, &new_objects.without(old_objects));
+        let mut removed = old_objects.without(new_objects);
+        let mut added = new_objects.without(old_objects);
+        let moved = machines::moved_documents(&mut removed, &mut added);
+
+        let renamed = objects::renames(&removed, &added);
         for (name, object) in removed {
             if !renamed.values().any(|before| before == name) {
                 self.removed(name, object);
             }
         }
         for (name, object) in &new_objects.0 {
+            if let Some((before, old)) =
+                moved.get(name).and_then(|old| old_objects.0.get_key_value(*old))
+            {
+                let kind = ChangeKind::Fields {
+                    renamed_from: Some(before.clone()),
+                    fields: self.changed_fields([old, object]),
+                };
+                self.add(Subject::object(name, object, &self.maps[1], ""), kind, None);
+                continue;
+            }
             let before = renamed.get(name);
             match old_objects.0.get(before.unwrap_or(name)) {
                 Some(old) => self.changed(name, before, old, object),
@@ -222,16 +233,19 @@ impl ImpactAnalyzer<'_> {
         }
     }
 
-    fn disks(&mut self) {
+    /// Returns the hosts whose disks a storage's procedure changes.
+    fn disks(&mut self) -> BTreeSet<String> {
         let after = self.after;
+        let mut hosts = BTreeSet::new();
         for change in disks::changes([self.old, self.new], [self.before, after]) {
             let name = format!("{DISKS_OF}{} on {}", change.storage, some_of(&change.hosts));
             let [old, new] = [&change.old, &change.new].map(ToString::to_string);
             let storage = format!("storage.{}", change.storage);
             self.declared_setting(&storage, &name, "disks", [&old, &new], change.fact());
+            hosts.extend(change.hosts);
         }
 
-        let Some(ceph) = after.ceph() else { return };
+        let Some(ceph) = after.ceph() else { return hosts };
         for disks::CrushMove { host, locations: [old, new] } in
             disks::crush_moves(self.before, after)
         {
@@ -244,6 +258,7 @@ impl ImpactAnalyzer<'_> {
                 impact::storage::CRUSH_MOVE,
             );
         }
+        hosts
     }
 
     fn declared_setting(
@@ -323,19 +338,28 @@ impl ImpactAnalyzer<'_> {
         fields::compare(&old, &new)
     }
 
-    fn host_driver(&mut self, Upgrade { pool, from, to }: Upgrade) {
-        let (name, declaration) = (format!("{DRIVER_OF}{pool}"), format!("pool.{pool}"));
-        let subject = Subject {
-            file: "plan.json",
-            object: Some(&name),
-            origin: Some((&declaration, None)),
-            ..Subject::default()
-        };
+    fn machines(&mut self, with_new_disks: &BTreeSet<String>) -> Result<(), String> {
+        if self.after.cluster.is_cloud() {
+            return Ok(());
+        }
 
-        let path = Path(vec![Step::Key("driver".into())]);
-        let fields = vec![Field { path, old: Some(from.into()), new: Some(to.into()) }];
-        let kind = ChangeKind::Fields { renamed_from: None, fields };
-        self.add(subject, kind, Some(impact::hosts::NEW_DRIVER));
+        let differences = machines::Differences::new(self.old, [self.before, self.after])?;
+        for pair in machines::pairs(self.before, self.after) {
+            let mut fields = differences.of(pair);
+            fields.retain(|field| {
+                !field.path.starts_with("disks") || !with_new_disks.contains(&pair.new.name)
+            });
+            let fact = match &fields[..] {
+                [] => continue,
+                [only] if only.path.starts_with(machines::DRIVER) => impact::hosts::NEW_DRIVER,
+                _ => impact::hosts::NEW_HARDWARE,
+            };
+
+            let name = format!("{MACHINE}{}", pair.old.name);
+            let subject = Subject { file: "plan.json", object: Some(&name), ..Subject::default() };
+            self.add(subject, ChangeKind::Fields { renamed_from: None, fields }, Some(fact));
+        }
+        Ok(())
     }
 
     fn removed(&mut self, name: &str, object: &Object) {
@@ -388,7 +412,10 @@ impl ImpactAnalyzer<'_> {
         }
         let pointer =
             field.or(fields.first()).map_or_else(String::new, |field| field.path.pointer());
-        let devices = hosts_on_changed_ports(&new.file, &fields).unwrap_or_default();
+        let devices = match &*new.file {
+            machines::MIG_LAYOUTS => machines::repartitioned(self.before, self.after),
+            file => hosts_on_changed_ports(file, &fields).unwrap_or_default(),
+        };
         let devices = devices.iter().map(String::as_str).collect();
         let has_user_values = self.has_user_values([old, new], &fields);
         let subject = Subject {
@@ -484,6 +511,7 @@ impl ImpactAnalyzer<'_> {
             !self.still_fits(name, field)
                 && !self.names_default_class(name, field)
                 && !is_inert(field)
+                && !is_unused_driver_setting(sides, field)
                 && !gitops::is_delivery_setting(&sides[1].file, field)
         });
         let rank = |fact: &Fact| (fact.impact, impact::creation::is_refusal(fact));
@@ -515,11 +543,20 @@ impl ImpactAnalyzer<'_> {
         new.is_some_and(|new| self.before.used(queue, resource) <= new)
     }
 
+    fn has_only_bmcs(&self, path: &str, rows: &[Field]) -> bool {
+        path == super::provides::ADDRESSES
+            && !rows.is_empty()
+            && machines::addresses_set_by_hand(self.after, rows).len() == rows.len()
+    }
+
     fn text(&mut self, path: &str, kind: ChangeKind) {
         let fact = match &kind {
             _ if is_derived(path) => None,
             ChangeKind::Added { .. } => Some(fact_of_file("", path, When::Added)),
             ChangeKind::Removed => Some(fact_of_file("", path, When::Removed)),
+            ChangeKind::Lines { rows, .. } if self.has_only_bmcs(path, rows) => {
+                Some(impact::hosts::NEW_BMC_ADDRESS)
+            }
             ChangeKind::Lines { rows, .. } if !rows.is_empty() => {
                 let rule_of = field_facts(&Value::Null, path);
                 let rows = rows.iter().filter(|row| !is_inert(row));
@@ -571,6 +608,7 @@ impl ImpactAnalyzer<'_> {
             source: reason.map(|fact| fact.source),
             touches,
             group: group.to_owned(),
+            extent: String::new(),
             is_refused: fact.is_some_and(impact::creation::is_refusal),
             is_unchecked: is_unchecked && impact == Impact::Unknown,
             has_user_values,
@@ -629,6 +667,16 @@ fn port_descriptions(field: &Field) -> Option<Vec<&str>> {
         }
         _ => None,
     }
+}
+
+/// A ClusterPolicy describes a driver even if NVIDIADrivers or the hosts provide all drivers.
+fn is_unused_driver_setting(sides: [&Object; 2], field: &Field) -> bool {
+    let both =
+        |key: &str, value: bool| sides.iter().all(|own| own.value["spec"]["driver"][key] == value);
+    kind_of(&sides[1].value) == "ClusterPolicy"
+        && field.path.starts_with("spec.driver")
+        && (both("useNvidiaDriverCRD", true) && both("enabled", true)
+            || both("enabled", false) && field.path.starts_with("spec.driver.version"))
 }
 
 /// Whether a ConfigMap has the `files` of a workload.

@@ -13,10 +13,10 @@ pub mod fields;
 mod files;
 mod flat_map;
 mod holders;
-mod host_drivers;
 mod hosts;
 pub mod impact;
 pub mod live;
+mod machines;
 pub mod objects;
 mod plan;
 mod provenance;
@@ -49,6 +49,8 @@ use fields::Field;
 pub use impact::Impact;
 pub use plan::Plan;
 pub use scope::Touched;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use secrets::hide;
 pub use verdict::Loss;
 
 use crate::base::compact::Order as _;
@@ -128,6 +130,8 @@ pub struct Comparison {
     addon_steps: rollout::AddonSteps,
     #[serde(skip)]
     claim_users: Vec<rollout::ClaimUser>,
+    #[serde(skip)]
+    rail_agents: rollout::RailAgents,
     /// The servers that stop all old pods before a new pod is ready.
     #[serde(skip)]
     interrupted_servers: Vec<String>,
@@ -167,6 +171,9 @@ pub struct Change {
     /// Whether the change is to Helm values that the user wrote.
     #[serde(skip)]
     has_user_values: bool,
+    /// Like [`Loss::extent`], for a change that fails by itself. It includes the hidden values.
+    #[serde(skip)]
+    pub(crate) extent: String,
 }
 
 /// How an object or text file changed.
@@ -276,6 +283,7 @@ impl Comparison {
             moved_cables,
             installed,
             unmirrored: rollout::unmirrored(sides),
+            rail_agents: rollout::RailAgents::between(&self, sides),
             claim_users: rollout::ClaimUser::of_changed_templates(&self.changes, sides[1]),
             prerequisites: rollout::Prerequisites::added(sides),
             addon_steps: rollout::AddonSteps::between(&self, sides),
@@ -289,7 +297,13 @@ impl Comparison {
 #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI prints reports"))]
 pub(crate) fn compare_for_report(old: &Side, new: &Side) -> Result<Comparison, String> {
     let mut comparison = compare_with(old, new, Texts::Omit)?;
-    comparison.changes.iter_mut().for_each(secrets::hide_in_change);
+    for change in &mut comparison.changes {
+        if change.fails() {
+            change.extent =
+                verdict::checksum(&serde_json::to_string(&change.what).unwrap_or_default());
+        }
+        secrets::hide_in_change(change);
+    }
     Ok(comparison)
 }
 
@@ -329,6 +343,7 @@ fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, Stri
         prerequisites: Default::default(),
         addon_steps: Default::default(),
         claim_users: Vec::new(),
+        rail_agents: Default::default(),
         interrupted_servers: rollout::interrupted_servers(&changes, new),
         unmirrored: Vec::new(),
         changes,

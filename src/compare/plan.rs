@@ -17,6 +17,8 @@ pub struct Plan {
     #[serde(default)]
     rail_networks: Vec<RailNetwork>,
     pub(super) format: u32,
+    /// Empty in plans before 0.6.0.
+    pub(super) machines: Vec<crate::lower::plan::machines::Machine>,
     pub(super) dra_devices: Vec<DraDevices>,
     pub cluster: Cluster,
     pub hosts: Vec<Host>,
@@ -92,6 +94,10 @@ pub struct Host {
     pub name: String,
     pub pool: String,
     pub rack: Option<String>,
+    /// `None` in plans before 0.6.0, like `machine`.
+    pub(super) path: Option<String>,
+    pub(super) machine: Option<usize>,
+    pub(super) bottom_u: Option<i64>,
     #[serde(default)]
     pub(super) roles: Vec<HostRole>,
     /// `None` in plans before 0.4.0.
@@ -113,6 +119,7 @@ pub struct Pool {
     pub name: String,
     pub hosts: usize,
     pub gpus: usize,
+    pub(super) gpu: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]

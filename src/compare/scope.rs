@@ -113,7 +113,7 @@ impl<'a> Scope<'a> {
         named: &BTreeSet<&str>,
     ) -> Arc<Touched> {
         // An object named after a host affects only that host.
-        let is_per_host = object.starts_with("Node ") || host_of(object).is_some();
+        let is_per_host = node_of(object).is_some() || host_of(object).is_some();
         let node = if is_per_host { object } else { "" };
         let key = [format!("{source} {}", impact.as_str()), file.to_owned(), node.to_owned()];
         if let Some(known) = self.cache.borrow().get(&key) {
@@ -136,7 +136,7 @@ impl<'a> Scope<'a> {
         object: &str,
         named: &BTreeSet<&str>,
     ) -> Touched {
-        if let Some(node) = object.strip_prefix("Node ") {
+        if let Some(node) = node_of(object) {
             return self.touched(self.host_indices([node]));
         }
         let mut path = file.split('/');
@@ -148,6 +148,10 @@ impl<'a> Scope<'a> {
             (Some("kubernetes"), Some("rails")) if source.starts_with("network.") => {
                 let pools = self.plan.pools_on_rail(source.split('.').nth(1).unwrap_or_default());
                 self.touched(self.hosts(|host| pools.contains(&*host.pool)))
+            }
+            _ if object.starts_with("NVIDIADriver ") => self.declared(impact, source),
+            (Some("kubernetes"), Some("gpu")) if !named.is_empty() => {
+                self.touched(self.host_indices(named.iter().copied()))
             }
             // One policy applies to all GPUs.
             (Some("kubernetes"), Some("gpu")) => {
@@ -286,6 +290,11 @@ impl<'a> Scope<'a> {
 fn by_name(plan: &Plan) -> FxHashMap<&str, usize> {
     let hosts = plan.hosts.iter().enumerate();
     hosts.map(|(index, host)| (host.name.as_str(), index)).collect()
+}
+
+/// The host that a Node or a changed machine stands for.
+pub(super) fn node_of(object: &str) -> Option<&str> {
+    object.strip_prefix("Node ").or(object.strip_prefix(super::analyzer::MACHINE))
 }
 
 /// The host name in a per-host document name, such as `hosts/gpu/netplan.yaml of gpu-0`.

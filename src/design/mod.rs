@@ -30,6 +30,7 @@ pub(crate) mod model_fit;
 mod network;
 mod order;
 mod ownership;
+pub(crate) mod parts;
 mod pool;
 mod products;
 mod racks;

@@ -23,6 +23,7 @@ use crate::topology::storage::planned_figures;
 use crate::topology::{FabricPlan, analysis, materials, path};
 
 mod dra;
+pub(crate) mod machines;
 pub(super) mod rails;
 
 /// Writes `plan.json`.
@@ -58,6 +59,7 @@ pub struct Plan<'a> {
     cluster: Cluster<'a>,
     #[serde(serialize_with = "hosts")]
     hosts: &'a Compilation,
+    machines: Vec<machines::Machine>,
     pools: Vec<Pool<'a>>,
     fabrics: Vec<Fabric<'a>>,
     queues: Vec<Queue<'a>>,
@@ -130,6 +132,8 @@ struct Cluster<'a> {
 #[derive(Serialize)]
 struct Host<'a> {
     name: &'a str,
+    path: &'a str,
+    machine: usize,
     system: &'a str,
     pool: &'a str,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -431,6 +435,7 @@ fn plan_with(c: &Compilation, single_points_of_failure: Vec<serde_json::Value>) 
             distribution: d.cluster.distribution.as_str(),
         },
         hosts: c,
+        machines: machines::all(c),
         pools: d.pools.iter().map(|p| pool(d, p)).collect(),
         fabrics: d.fabrics.ids().into_iter().map(|id| fabric(c, id)).collect(),
         queues: d.queues.iter().map(|q| queue(d, q)).collect(),
@@ -594,6 +599,8 @@ fn host<'a>(
     });
     Some(Host {
         name: &h.name,
+        path: h.path(),
+        machine: nodes.shape_of_host[id]?.index(),
         system: &h.system.name,
         pool: &d.pools[pool].name,
         roles: Vec::new(),

@@ -16,6 +16,22 @@ pub const QUORUM_LEAVES: &Fact =
     &leaves("etcd loses its quorum unless these members leave one at a time, as in `aic rollout`");
 pub const REPLICAS_LEAVE: &Fact =
     &leaves("these hosts can hold all replicas of a volume, so the data must move first");
+pub const NEW_HARDWARE: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::Reboot,
+    "the machine must be off while it is moved or its parts are changed",
+    "docs/operations.md",
+);
+
+pub const NEW_BMC_ADDRESS: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::None,
+    "someone must give each BMC its new address; the nodes keep running",
+    "docs/operations.md",
+);
+
 pub const NEW_DRIVER: &Fact = &Fact::new(
     &[],
     "",

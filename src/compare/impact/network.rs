@@ -9,7 +9,23 @@ const NV_IPAM: &str = "https://github.com/Mellanox/nvidia-k8s-ipam";
 const ADDRESS_POOLS: &[&str] = &["kubernetes/rails/ippools.yaml"];
 const KEPT_BLOCKS: &str = "the other nodes keep their pod addresses";
 
+const OUT_OF_BAND: &str = "only the management port of the switch uses this address";
+
 pub const FACTS: &[Fact] = &[
+    Fact::new(
+        &["network/switches/*"],
+        "*.set.interface.eth0",
+        Impact::None,
+        OUT_OF_BAND,
+        "docs/fabrics.md",
+    ),
+    Fact::new(
+        &["network/switches/*"],
+        "*.set.mlag.backup",
+        Impact::None,
+        OUT_OF_BAND,
+        "docs/fabrics.md",
+    ),
     Fact::new(ADDRESS_POOLS, "spec.nodeSelector", Impact::None, KEPT_BLOCKS, NV_IPAM),
     // A changed prefix of a deployed host is reported with network/addresses.csv.
     Fact::new(ADDRESS_POOLS, "spec.staticAllocations", Impact::None, KEPT_BLOCKS, NV_IPAM),

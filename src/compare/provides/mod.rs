@@ -22,7 +22,6 @@ use super::{Plan, Side};
 use facts::Facts;
 pub(crate) use facts::Topic;
 pub(super) use facts::{Lost, Source};
-#[cfg(not(target_arch = "wasm32"))]
 pub(crate) use hosts::ADDRESSES;
 use world::World;
 pub(super) use world::{parse, set_namespace};
@@ -52,6 +51,7 @@ pub(super) fn losses(sides: [&Side; 2], plans: [&Plan; 2]) -> Result<Vec<Lost>, 
         facts.append(of_volumes, Topic::Data);
         services::add(world, &mut facts);
         access::add(world, &mut facts);
+        flows::add_name_lookups(world, &mut facts);
         capacity::add(world, &mut facts);
         hosts::add(world, old, &mut facts);
         facts

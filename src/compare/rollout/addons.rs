@@ -142,6 +142,17 @@ fn reissue(sides: [&Side; 2], file: &str) -> Vec<String> {
 }
 
 impl Rollout<'_> {
+    /// The removed objects and files that [`Self::autoscalers`] deletes.
+    pub(super) fn replaced_autoscalers(&self) -> Vec<&super::Change> {
+        let steps = &self.comparison.addon_steps;
+        let directory =
+            steps.replaced_provider.as_ref().map(|old| format!("install/{}/", old.name));
+        let Some(directory) = directory.filter(|_| !self.has_gitops()) else { return Vec::new() };
+
+        let removed = self.changes(&[super::Stage::Removal]);
+        super::select(removed, |change| change.file.starts_with(&directory))
+    }
+
     /// Runs before anything is applied or pushed.
     pub(super) fn autoscalers(&self) -> Task {
         let steps = &self.comparison.addon_steps;
@@ -151,6 +162,8 @@ impl Rollout<'_> {
         }
 
         let Some(Provider { name, namespace }) = &steps.replaced_provider else { return task };
+        task.title += &format!(", and uninstall {name}");
+        task.changes.extend(self.replaced_autoscalers().into_iter().map(super::subject));
         task.note("Nothing scales until the new autoscaler is installed.");
         if self.has_gitops() {
             task.ask(format!(

@@ -33,6 +33,8 @@ impl<'a> Rollout<'a> {
             task.actions.insert(0, warning);
         }
 
+        task.actions.extend(self.outages(hosts));
+
         let jobs = self.jobs();
         let mut all_batches = Vec::new();
         for Group { batches, why } in self.groups(hosts) {
@@ -68,6 +70,30 @@ impl<'a> Rollout<'a> {
             or accept that their pods stop, and scale down those whose PodDisruptionBudget would \
             block the drain (`kubectl get pdb -A`):";
         (!last.is_empty()).then(|| Action::Do(text.into(), last))
+    }
+
+    /// Names the servers that have no other pod, or no other node, while one of the hosts is away.
+    pub(super) fn outages(&self, hosts: &[&Host]) -> Vec<Action> {
+        let hosts = names(hosts);
+        let mut actions = Vec::new();
+        for server in &self.before.workloads {
+            let (name, nodes) = (&server.name, server.candidates());
+            if !matches!(&*server.kind, "service" | "inference") || nodes.is_disjoint(&hosts) {
+                continue;
+            }
+
+            let new = self.after.workloads.iter().find(|new| new.name == *name);
+            let Some(new_nodes) = new.map(Workload::candidates) else { continue };
+            let reason = match server.pods.iter().map(|pods| pods.count).sum::<usize>() {
+                1 => "one pod, which stops if its node is drained",
+                2.. if nodes.len() == 1 && nodes == new_nodes => {
+                    "one node. If its PodDisruptionBudget blocks the drain, delete its pods"
+                }
+                _ => continue,
+            };
+            actions.push(Action::Note(format!("Outage: `{name}` has {reason}.")));
+        }
+        actions
     }
 
     pub(super) fn checkpoints(&self, hosts: &[&Host]) -> Option<Action> {

@@ -1,6 +1,7 @@
 //! Repartitions GPUs and restarts their drivers.
 
 use super::super::fields::{Field, Step};
+use super::super::machines::{MIG_LABEL, MIG_LAYOUTS, repartitioned};
 use super::super::plan::Host;
 use super::super::{Change, Impact};
 use super::platforms::fields;
@@ -9,8 +10,6 @@ use super::{Action, Rollout, Task, any_below, select};
 use crate::base::escape::shell_word;
 use crate::base::names::count_of;
 use crate::manifests::kinds;
-
-const MIG_LABEL: &str = "nvidia.com/mig.config";
 
 /// Whether only a restart of the driver pods applies the change.
 pub(super) fn restarts_driver(change: &Change) -> bool {
@@ -21,12 +20,6 @@ pub(super) fn restarts_driver(change: &Change) -> bool {
     let is_in_driver = change.is(kinds::NVIDIA_DRIVER) && !fields(change).is_empty();
     let is_in_module = change.file.ends_with("/kernel-module-params.yaml");
     change.impact == Impact::Drain && (is_in_policy || is_in_driver || is_in_module)
-}
-
-/// An NVIDIADriver serves one pool. Other settings apply to all.
-fn only_pool(change: &Change) -> Option<String> {
-    let name = change.declaration.as_deref()?.strip_prefix("pool.")?.split('.').next()?;
-    change.is(kinds::NVIDIA_DRIVER).then(|| name.replace('_', "-"))
 }
 
 /// The new MIG layout of a Node.
@@ -41,23 +34,37 @@ fn layout(change: &Change) -> Option<&str> {
 }
 
 /// Sets the layout of a node, and waits until the MIG manager reports a new success.
-fn relabel(name: &str, changes: &[&Change]) -> [Action; 2] {
+fn relabel(name: &str, changes: &[&Change]) -> Vec<Action> {
     let object = Some(format!("Node {name}"));
     let change = changes.iter().copied().find(|change| change.object == object);
-    let layout = shell_word(change.and_then(layout).unwrap_or_default());
+    let mut commands = match change.and_then(layout).map(shell_word) {
+        Some(layout) => vec![format!(
+            "kubectl label node {name} --overwrite {MIG_LABEL}={layout} {MIG_LABEL}.state-"
+        )],
+        // The manager reads a changed layout of the same name only when it starts.
+        None => vec![
+            format!("kubectl label node {name} {MIG_LABEL}.state-"),
+            format!(
+                "kubectl delete pod --all-namespaces -l app=nvidia-mig-manager \
+                --field-selector spec.nodeName={name}"
+            ),
+        ],
+    };
 
-    let label =
-        format!("kubectl label node {name} --overwrite {MIG_LABEL}={layout} {MIG_LABEL}.state-");
     let state = r"{.metadata.labels.nvidia\.com/mig\.config\.state}";
     let wait = format!("kubectl wait node/{name} --timeout=30m '--for=jsonpath={state}=success'");
-    [label, wait].map(Action::Run)
+    commands.push(wait);
+    commands.into_iter().map(Action::Run).collect()
 }
 
 impl Rollout<'_> {
     /// The MIG manager repartitions a node as soon as its label changes.
     pub(super) fn partitions(&self) -> Task {
         let all = self.changes(&[Stage::Objects]);
-        let changes = select(all.clone(), |change| layout(change).is_some());
+        let has_edited_layout = !repartitioned(self.before, self.after).is_empty();
+        let changes = select(all.clone(), |change| {
+            layout(change).is_some() || has_edited_layout && change.file == MIG_LAYOUTS
+        });
         let hosts = self.touched(changes.clone());
 
         let mut task = Task::new("Partition the GPUs", &changes);
@@ -71,8 +78,7 @@ impl Rollout<'_> {
         task
     }
 
-    /// Restarts the GPU driver on the affected hosts. If every change is to the NVIDIADriver of a
-    /// pool, the hosts of other pools are skipped.
+    /// Restarts the GPU driver on the affected hosts.
     pub(super) fn driver(&self) -> Task {
         let changes = select(self.changes(&[Stage::Objects, Stage::Removal]), restarts_driver);
         let mut task = Task::new("Restart the GPU driver", &changes);
@@ -83,11 +89,7 @@ impl Rollout<'_> {
             task.actions.push(Action::operate("driver", &[]));
         }
 
-        let only_pools: Option<Vec<String>> = changes.iter().copied().map(only_pool).collect();
-        let mut hosts = self.touched(changes);
-        if let Some(pools) = only_pools {
-            hosts.retain(|host| pools.contains(&host.pool));
-        }
+        let hosts = self.touched(changes);
         self.in_batches(&mut task, &hosts, |hosts| self.restart_driver(hosts));
         task
     }
@@ -99,16 +101,6 @@ impl Rollout<'_> {
             return actions;
         }
         self.install_driver(hosts)
-    }
-
-    pub(super) fn host_driver(&self) -> Task {
-        let changes = self.changes(&[Stage::HostDriver]);
-        let mut task = Task::new("Replace the AMD driver", &changes);
-        task.checks.push(self.ready(" --only infrastructure"));
-
-        let hosts = self.touched(changes);
-        self.in_batches(&mut task, &hosts, |hosts| self.install_driver(hosts));
-        task
     }
 
     fn install_driver(&self, hosts: &[&Host]) -> Vec<Action> {

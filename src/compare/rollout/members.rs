@@ -30,7 +30,7 @@ impl<'a> Rollout<'a> {
     }
 
     /// The remaining hosts whose `maintenance` changes to this value.
-    fn hosts_changed_to(&self, maintenance: bool) -> Vec<&'a Host> {
+    pub(super) fn hosts_changed_to(&self, maintenance: bool) -> Vec<&'a Host> {
         let old = names(&select(&self.before.hosts, |host| host.maintenance != maintenance));
         let candidates = &old - &names(&self.leaving);
         select(&self.after.hosts, |host| {
@@ -90,7 +90,9 @@ impl<'a> Rollout<'a> {
         let mut successions = Vec::new();
         for &old in &self.leaving {
             let successor = self.joining.iter().find(|new| {
-                new.name == old.name || (new.address.is_some() && new.address == old.address)
+                new.name == old.name
+                    || self.renamed.get(&*old.name) == Some(&&*new.name)
+                    || (new.address.is_some() && new.address == old.address)
             });
             if let Some(new) = successor {
                 successions.push(Succession { old, new });
@@ -110,7 +112,7 @@ impl<'a> Rollout<'a> {
     }
 
     /// The hosts that leave without a successor.
-    fn removed(&self) -> Vec<&'a Host> {
+    pub(super) fn removed(&self) -> Vec<&'a Host> {
         let replaced = self.replaced();
         select(self.leaving.iter().copied(), |host| !replaced.contains(&*host.name))
     }
@@ -133,8 +135,10 @@ impl<'a> Rollout<'a> {
         let hosts = Vec::from_iter(pairs.iter().flat_map(|pair| [pair.old, pair.new]));
         let mut task = Task::of_hosts("Replace hosts, one at a time", Impact::Drain, &hosts);
         task.changes.dedup();
+        task.actions.extend(self.outages(&hosts));
 
         let has_one_server = self.before.hosts_with(HostRole::ControlPlane).count() == 1;
+        let work = self.machine_work();
         let mut gone = BTreeSet::new();
         for Succession { old, new } in pairs {
             task.actions.push(Action::Batch(format!("{} becomes {}", old.name, new.name)));
@@ -145,7 +149,10 @@ impl<'a> Rollout<'a> {
 
             gone.insert(&*old.name);
             task.actions.extend(self.remove(old, &self.old_servers(&gone)));
-            if old.name != new.name {
+            task.actions.extend(self.work_on(&work, &[old]));
+            if self.renamed.get(&*old.name) == Some(&&*new.name) {
+                task.ask(format!("reinstall {} as {}; it is the same machine", old.name, new.name));
+            } else if old.name != new.name {
                 task.ask(format!(
                     "reinstall {} or switch it off, because {} takes its address",
                     old.name, new.name
@@ -209,6 +216,7 @@ impl<'a> Rollout<'a> {
             task.actions.push(self.apply("kubernetes/storage"));
         }
 
+        task.actions.extend(self.outages(&leaving));
         for host in leaving {
             task.actions.push(Action::Batch(host.name.clone()));
             task.actions.extend(self.remove(host, ""));

@@ -6,13 +6,16 @@
 mod addons;
 mod batches;
 mod claims;
+mod early;
 mod gpus;
 mod hosts;
 mod losses;
+mod machines;
 mod markdown;
 mod members;
 mod network;
 mod objects;
+mod order;
 mod platforms;
 mod prerequisites;
 mod rails;
@@ -23,11 +26,12 @@ mod storage;
 mod tenants;
 mod upgrade;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
 pub(super) use claims::ClaimUser;
+pub(super) use early::RailAgents;
 pub use markdown::markdown;
 pub(super) use network::moved_cables;
 pub(super) use platforms::unmirrored;
@@ -94,11 +98,25 @@ enum Action {
     },
     /// The start of the actions for some hosts. A script asks before it.
     Batch(String),
+    /// The push of the bundle to a GitOps controller, and the instruction that follows it.
+    Push {
+        wait: String,
+    },
+    /// An action that must precede a change of objects, and therefore any push.
+    Precondition(Box<Action>),
 }
 
 impl Action {
     fn instruction(text: impl Into<String>) -> Self {
         Self::Do(text.into(), Vec::new())
+    }
+
+    fn precondition(self) -> Self {
+        Self::Precondition(self.into())
+    }
+
+    fn push_instruction(wait: &str) -> Self {
+        Self::instruction(format!("push the bundle, and {wait}"))
     }
 
     /// Calls a command of `install/operate.sh`.
@@ -122,6 +140,8 @@ impl Action {
                 std::iter::once(comment(&format!("{label}: {text}"))).chain(items).collect()
             }
             Self::Note(text) => vec![comment(text)],
+            Self::Push { wait } => Self::push_instruction(wait).lines(),
+            Self::Precondition(action) => action.lines(),
             Self::Lose { text, .. } => vec![comment(&format!("Lost: {text}"))],
             Self::Batch(text) => vec![comment(&format!("{}{text}", markdown::BATCH))],
         }
@@ -209,6 +229,8 @@ struct Rollout<'a> {
     /// The hosts of the old plan that leave the cluster, also if they return with another role.
     leaving: Vec<&'a Host>,
     joining: Vec<&'a Host>,
+    /// The new names of the machines that leave and join only to be renamed.
+    renamed: BTreeMap<&'a str, &'a str>,
     /// The hosts of the new plan that stay in the cluster and are in service.
     staying: Vec<&'a Host>,
 }
@@ -224,6 +246,7 @@ impl<'a> Rollout<'a> {
             stages,
             leaving: Vec::new(),
             joining: Vec::new(),
+            renamed: super::machines::renamed(before, after),
             staying: Vec::new(),
         };
 
@@ -266,58 +289,6 @@ impl<'a> Rollout<'a> {
         let touched =
             BTreeSet::from_iter(places.iter().map(|index| &self.before.hosts[*index].name));
         self.staying.iter().copied().filter(|host| touched.contains(&host.name)).collect()
-    }
-
-    /// The tasks that have work, in execution order, up to the first task that stops the rollout.
-    /// An old plan without a cluster name means a first installation.
-    fn tasks(&self) -> Vec<Task> {
-        if self.before.cluster.name.is_empty() && !self.after.cluster.name.is_empty() {
-            return vec![self.installation()];
-        }
-
-        // A sender must not use larger packets than its path carries.
-        let has_same_hardware = self.joining.is_empty() && self.comparison.disks.is_empty();
-        let (before_hosts, after_hosts) = if self.lowers_mtu() && has_same_hardware {
-            (self.infrastructure(), self.network())
-        } else {
-            (self.network(), self.infrastructure())
-        };
-        let mut tasks = vec![
-            self.losses(),
-            self.review(),
-            self.hand_over(),
-            self.revoke_access(),
-            self.admission(),
-            self.prerequisites(),
-            self.autoscalers(),
-            self.mirror(),
-            self.start_maintenance(),
-            self.disks(),
-            self.upgrade(),
-            self.stop_gpu_pods(),
-            before_hosts,
-            self.end_maintenance(),
-            self.replacement(),
-            self.join(),
-            self.leave(),
-            self.network_of_removed_hosts(),
-            self.platform(),
-            self.host_settings(),
-            self.partitions(),
-            after_hosts,
-            self.evacuation(),
-            self.driver(),
-            self.host_driver(),
-            self.workloads(),
-            self.switch_traffic(),
-            self.removal(),
-        ];
-
-        tasks.retain(Task::has_work);
-        if let Some(last) = tasks.iter().position(Task::stops) {
-            tasks.truncate(last + 1);
-        }
-        tasks
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::super::fields::Field;
 use super::super::tables::{self, CABLES, Rows, moved_switch, name};
 use super::super::{Change, ChangeKind, Side};
+use super::machines::{change_of, moves_with_machine};
 use super::stages::{Stage, is_cabling, stops_pods};
 use super::{Action, Rollout, Task, names, select};
 use crate::base::names::count_of;
@@ -88,10 +89,6 @@ fn switch_move(cell: &Field) -> Option<String> {
     Some(format!("{} in {from} moves to {to}", moved_switch(cell)?))
 }
 
-fn cabling<'a>(changes: &[&'a Change]) -> Rows<'a> {
-    changes.iter().copied().find(|change| is_cabling(change)).map(rows).unwrap_or_default()
-}
-
 /// The new or changed configuration files.
 fn configurations(changes: &[&Change]) -> BTreeSet<String> {
     let present = changes.iter().filter(|change| change.what != ChangeKind::Removed);
@@ -102,6 +99,37 @@ const LOAD: &str =
     "load these files as network/README.md describes, on one switch of a pair at a time:";
 
 impl Rollout<'_> {
+    /// The changed cables, without those whose machine only gets another name.
+    fn cabling<'c>(&self, changes: &[&'c Change]) -> Rows<'c> {
+        let mut all =
+            changes.iter().copied().find(|change| is_cabling(change)).map(rows).unwrap_or_default();
+
+        let renamed = |row: &Field| {
+            let new_name = self.renamed.get(device(row))?;
+            Some(cable(row).replacen(device(row), new_name, 1))
+        };
+        let added = BTreeSet::from_iter(all.new.iter().copied().map(cable));
+        let kept = &BTreeSet::from_iter(all.removed.iter().copied().filter_map(renamed)) & &added;
+
+        all.removed.retain(|row| renamed(row).is_none_or(|cable| !kept.contains(&cable)));
+        all.new.retain(|row| !kept.contains(&cable(row)));
+        all
+    }
+
+    /// The new addresses that no file of the bundle sets.
+    fn manual_addresses(&self, changes: &[&Change]) -> Vec<String> {
+        let table =
+            changes.iter().find(|change| change.file == crate::compare::provides::ADDRESSES);
+        let Some(ChangeKind::Lines { rows, .. }) = table.map(|change| &change.what) else {
+            return Vec::new();
+        };
+
+        let cells = crate::compare::machines::addresses_set_by_hand(self.after, rows);
+        cells
+            .into_iter()
+            .map(|cell| change_of(&cell.path.pointer()[1..].replace('/', " "), cell))
+            .collect()
+    }
     pub(super) fn lowers_mtu(&self) -> bool {
         let is_lower = |field: &Field| {
             let [old, new] = [&field.old, &field.new].map(|value| value.as_ref()?.as_u64());
@@ -112,14 +140,22 @@ impl Rollout<'_> {
         changes.iter().flat_map(|change| super::platforms::fields(change)).any(is_lower)
     }
 
+    /// Whether every machine stays, perhaps under another name.
+    fn only_renames(&self) -> bool {
+        self.leaving.iter().all(|host| self.renamed.contains_key(&*host.name))
+    }
+
     /// The work before hosts join.
     pub(super) fn network(&self) -> Task {
         let changes = self.changes(&[Stage::Network]);
         let mut task = Task::new("Switches and cables", &changes);
         self.recable(&mut task, &changes);
+        let text =
+            "give these BMCs and other devices their new settings, or update their DHCP server:";
+        task.ask_for(text, self.manual_addresses(&changes));
 
         // The new files lack the ports of the hosts that leave.
-        if self.leaving.is_empty() {
+        if self.only_renames() {
             task.ask_for(LOAD, configurations(&changes));
         } else if !self.joining.is_empty() {
             let text = "configure the ports of the new hosts from these files, but keep the ports \
@@ -142,13 +178,15 @@ impl Rollout<'_> {
 
     /// Removes, moves and adds cables. Those of leaving hosts stay.
     fn recable(&self, task: &mut Task, changes: &[&Change]) {
-        let Rows { new, removed, changed } = cabling(changes);
+        let Rows { new, removed, changed } = self.cabling(changes);
         let leaving = names(&self.leaving);
         let (still_used, unused): (Vec<&Field>, Vec<&Field>) =
             removed.iter().partition(|row| leaving.contains(device(row)));
         ask_for_cables(task, "remove", unused.into_iter().map(cable).collect());
 
-        let moved = &self.comparison.moved_cables;
+        let work = self.machine_work();
+        let mut moved = self.comparison.moved_cables.clone();
+        moved.retain(|cable| !moves_with_machine(&work, cable));
         if !moved.is_empty() && !new.is_empty() {
             let added =
                 select(changes.to_vec(), |change| matches!(change.what, ChangeKind::Added { .. }));
@@ -157,11 +195,7 @@ impl Rollout<'_> {
         }
         let text = "move these switches with their cables, whose new lengths are in cables.csv:";
         task.ask_for(text, changed.iter().filter_map(|cells| switch_move(&cells[0])));
-        ask_for_cables(
-            task,
-            "move one at a time, after the previous link has come up",
-            moved.clone(),
-        );
+        ask_for_cables(task, "move one at a time, after the previous link has come up", moved);
 
         let needs_used_port =
             new.iter().any(|row| still_used.iter().any(|used| used.old == row.new));
@@ -177,7 +211,9 @@ impl Rollout<'_> {
     pub(super) fn network_of_removed_hosts(&self) -> Task {
         let changes = self.changes(&[Stage::Network]);
         let mut task = Task::new("Cables and ports of the removed hosts", &changes);
-        if self.leaving.is_empty() {
+        if self.only_renames() && self.cabling(&changes).removed.is_empty()
+            || self.leaving.is_empty()
+        {
             return task;
         }
         if changes.iter().all(|change| change.touches.hosts <= self.leaving.len()) {
@@ -185,7 +221,7 @@ impl Rollout<'_> {
         }
 
         let leaving = names(&self.leaving);
-        let unused = select(cabling(&changes).removed, |row| leaving.contains(device(row)));
+        let unused = select(self.cabling(&changes).removed, |row| leaving.contains(device(row)));
         ask_for_cables(&mut task, "remove", unused.into_iter().map(cable).collect());
         task.ask_for(LOAD, configurations(&changes));
         task

@@ -47,7 +47,7 @@ pub(super) fn old_name(change: &Change) -> Option<&String> {
 fn save_data(changes: &[&Change]) -> Option<Action> {
     let lost = changes.iter().filter(|change| change.impact == Impact::DataLoss);
     let lost = Vec::from_iter(lost.filter_map(|change| old_name(change).cloned()));
-    (!lost.is_empty()).then(|| Action::Do(SAVE_DATA.into(), lost))
+    (!lost.is_empty()).then(|| Action::Do(SAVE_DATA.into(), lost).precondition())
 }
 
 /// The position of a change's directory in the order of installation.
@@ -59,6 +59,7 @@ fn folder_position(change: &Change) -> Option<usize> {
 fn is_sudden(change: &Change) -> bool {
     matches!(change.impact, Impact::Drain | Impact::Reboot)
         && !change.is(kinds::NODE)
+        && change.file != crate::compare::machines::MIG_LAYOUTS
         && !restarts_driver(change)
 }
 
@@ -109,8 +110,10 @@ impl<'a> Rollout<'a> {
                     .iter()
                     .any(|folder| change.file.starts_with(folder))
         };
-        let changes =
-            select(self.changes(&[Stage::Hosts, Stage::Objects, Stage::Upgrade]), is_of_devices);
+        let changes = select(
+            self.changes(&[Stage::Hosts, Stage::Objects, Stage::Upgrade, Stage::Machine]),
+            is_of_devices,
+        );
         // The agents for RDMA have one configuration for all pools.
         let changes_agents = any_below(&changes, "kubernetes/network/");
         let mut changed = super::names(&self.touched(changes));
@@ -141,19 +144,8 @@ impl<'a> Rollout<'a> {
         words
     }
 
-    /// The operator deletes a network's NetworkAttachmentDefinition together with the network, even
-    /// if the new bundle has taken it over.
-    fn replaced_networks(&self, changes: &[&Change]) -> Vec<&'a Change> {
-        let is_replaced = |old: &Change| {
-            changes
-                .iter()
-                .any(|new| new.file == old.file && new.is(kinds::NETWORK_ATTACHMENT_DEFINITION))
-        };
-        select(self.changes(&[Stage::Removal]), |old| {
-            !old.is(kinds::NETWORK_ATTACHMENT_DEFINITION)
-                && old.file.starts_with("kubernetes/network/")
-                && is_replaced(old)
-        })
+    fn push(&self) -> Action {
+        Action::Push { wait: format!("wait until {} has applied it", self.comparison.controller) }
     }
 
     /// Applies the add-ons and objects, except workloads and the gateways of `switch_traffic`.
@@ -205,7 +197,6 @@ impl<'a> Rollout<'a> {
             their workloads can stop:";
         task.actions.extend(self.checkpoints(&self.touched(sudden.clone())));
         task.ask_for(text, reasons(&sudden));
-        task.actions.extend(self.replaced_networks(changes).into_iter().filter_map(delete));
 
         if !self.has_gitops() {
             task.actions.extend(deletions_to_recreate(changes));
@@ -216,14 +207,14 @@ impl<'a> Rollout<'a> {
     /// comes before the deletions.
     fn push_and_delete(&self, deletions: Vec<Action>) -> Vec<Action> {
         if deletions.is_empty() {
-            return vec![self.apply("the bundle")];
+            return vec![self.push()];
         }
 
         let controller = self.comparison.controller;
-        let push = format!("push the bundle, and wait until {controller} has read the commit");
+        let read = format!("wait until {controller} has read the commit");
         let wait = format!("wait until {controller} has created the deleted objects again");
 
-        let mut actions = vec![Action::instruction(push)];
+        let mut actions = vec![Action::Push { wait: read }];
         actions.extend(deletions);
         actions.push(Action::instruction(wait));
         actions
@@ -269,7 +260,11 @@ impl<'a> Rollout<'a> {
     pub(super) fn workloads(&self) -> Task {
         let changes = self.changes(&[Stage::Workloads]);
         let mut task = Task::new("Workloads", &changes);
-        task.actions.extend(self.announce_restarts());
+        task.changes.extend(self.displaced("kubernetes/workloads/").into_iter().map(subject));
+        if !changes.is_empty() {
+            task.actions.extend(self.announce_restarts().into_iter().map(Action::precondition));
+        }
+        task.actions.extend(self.free_names());
 
         let in_place = select(changes.clone(), |change| !is_renamed(change));
         task.actions.extend(save_data(&in_place));
@@ -326,7 +321,7 @@ impl<'a> Rollout<'a> {
         let job = self.before.workloads.iter().filter(is_own).find(|w| w.checkpoint.is_some())?;
         let pods = format!("{}/{}-", job.namespace.as_deref()?, job.name);
         let command = format!("checkpoints {} {}", batches::seconds(job)?, shell_word(&pods));
-        (change.impact == Impact::JobRestart).then(|| Action::operate(&command, &[]))
+        (change.impact == Impact::JobRestart).then(|| Action::operate(&command, &[]).precondition())
     }
 
     /// Deletes removed objects and the old versions of renamed objects. A change outside the
@@ -334,9 +329,13 @@ impl<'a> Rollout<'a> {
     pub(super) fn removal(&self) -> Task {
         let mut changes = self.changes(&[Stage::Removal]);
         changes.extend(select(self.changes(&[Stage::Objects, Stage::Workloads]), is_renamed));
-        let deleted =
-            [self.replaced_networks(&self.changes(&[Stage::Objects])), self.revoked_bindings()]
-                .concat();
+        let deleted = [
+            self.released_rails(),
+            self.displaced("kubernetes/workloads/"),
+            self.replaced_autoscalers(),
+            self.revoked_bindings(),
+        ]
+        .concat();
         changes.retain(|change| !deleted.iter().any(|other| std::ptr::eq(*other, *change)));
         // Pods go before their volumes, and namespaces go last.
         changes.order_by_key(|change| {
@@ -365,6 +364,10 @@ impl<'a> Rollout<'a> {
         });
         let text = "check that nobody has created PVCs or other objects in these namespaces:";
         task.ask_for(text, namespaces.into_iter().map(subject));
+        if self.has_gitops() && !objects.is_empty() {
+            task.actions = task.actions.into_iter().map(Action::precondition).collect();
+            task.actions.push(self.push());
+        }
 
         for change in objects {
             task.actions.extend(self.last_checkpoint(change));
@@ -379,7 +382,7 @@ impl<'a> Rollout<'a> {
 
     fn uninstall(&self, releases: &[&Change]) -> Action {
         if self.has_gitops() {
-            return self.apply("the bundle");
+            return self.push();
         }
 
         let names =

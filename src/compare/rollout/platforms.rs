@@ -147,9 +147,11 @@ impl Rollout<'_> {
 
     /// The changes that later steps apply, although they can do harm.
     fn risky_changes(&self) -> Vec<&Change> {
+        let released = self.released_rails();
         let mut risky = Vec::new();
         for &(stage, change) in &self.stages {
             if !matches!(stage, Stage::Manual | Stage::HandOver)
+                && !released.iter().any(|known| std::ptr::eq(*known, change))
                 && matches!(change.impact, Impact::Unknown | Impact::Rebuild)
             {
                 risky.push(change);
@@ -233,7 +235,7 @@ fn detach_controller(task: &mut Task, controller: &str) {
             `argocd app delete NAME --cascade=false`",
         );
     }
-    task.ask("merge the change, then follow install/README.md");
+    task.actions.push(Action::Push { wait: "follow install/README.md".into() });
 }
 
 fn replace_root(task: &mut Task) {
@@ -249,7 +251,7 @@ fn move_between_applications(task: &mut Task, changes: &[&Change]) {
         task.run(format!("argocd app delete aic-{old} --cascade=false --yes"));
     }
 
-    task.ask("merge the change");
+    task.actions.push(Action::Push { wait: "merge the change".into() });
     for new in BTreeSet::from_iter(moves.iter().map(|[_, new]| new)) {
         let root = format!("argocd app sync ROOT --resource argoproj.io:Application:aic-{new}");
         task.ask(format!("run `{root}`"));
@@ -266,7 +268,8 @@ fn move_between_kustomizations(task: &mut Task, changes: &[&Change]) {
             confirm it with `flux export kustomization {old}`"
         ));
     }
-    task.ask("merge the change with `prune: false` still set");
+    task.actions
+        .push(Action::Push { wait: "merge the change with `prune: false` still set".into() });
 
     for [old, new] in moves {
         task.run(format!("flux reconcile kustomization {old} --with-source"));

@@ -55,6 +55,8 @@ fn statement(action: &Action, number: usize) -> String {
             let state = if *is_accepted { "accepted" } else { "open" };
             format!("loss {number} {state} {}", quoted(text))
         }
+        Action::Push { wait } => statement(&Action::push_instruction(wait), number),
+        Action::Precondition(action) => statement(action, number),
         Action::Note(text) => format!("note {}", quoted(text)),
         Action::Batch(text) => format!("batch {}", quoted(text)),
     }

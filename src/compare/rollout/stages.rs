@@ -1,6 +1,7 @@
 //! Decides which task applies a change.
 
 use super::super::{Change, ChangeKind, Impact, analyzer, is_derived};
+use crate::compare::impact::hosts::NEW_BMC_ADDRESS;
 use crate::manifests::kinds;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,8 +16,8 @@ pub(super) enum Stage {
     /// The files of a cloud or of OpenShift.
     Platform,
     Hosts,
-    /// An AMD driver that the user installs on the hosts.
-    HostDriver,
+    /// The parts or the position of a machine, or a driver that the user installs on it.
+    Machine,
     /// The number or the location of a storage's disks.
     Disks,
     /// A switch between the GPU device plugin and DRA.
@@ -75,8 +76,8 @@ impl Stage {
         if name.starts_with(analyzer::DISKS_OF) {
             return Some(Self::Disks);
         }
-        if name.starts_with(analyzer::DRIVER_OF) {
-            return Some(Self::HostDriver);
+        if name.starts_with(analyzer::MACHINE) {
+            return Some(Self::Machine);
         }
         if name.starts_with(analyzer::RELEASE) {
             return Some(match change.impact {
@@ -114,7 +115,11 @@ fn needs_no_action(change: &Change) -> bool {
         || change.file.starts_with("network/nccl-topo-")
         || is_removed && change.file.starts_with("kubernetes/nodes/")
         || change.object.is_none() && is_derived(&change.file)
-        || change.file.ends_with(".csv") && change.impact == Impact::None && !is_cabling(change)
+        || change.file.ends_with(".csv") && !lists_work(change)
+}
+
+fn lists_work(table: &Change) -> bool {
+    table.impact != Impact::None || is_cabling(table) || table.why == Some(NEW_BMC_ADDRESS.why)
 }
 
 /// Whether the change adds, removes or moves cables.

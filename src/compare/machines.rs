@@ -1,0 +1,200 @@
+//! Pairs the machines of two plans, and finds the work on their hardware, position and driver.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rustc_hash::FxHashMap;
+use serde_json::Value;
+
+use super::Side;
+use super::fields::{Field, Path, Step};
+use super::objects::Object;
+use super::plan::{Host, Plan};
+use crate::lower::plan::machines::Machine;
+use crate::lower::provision::PATH;
+
+pub(super) const MIG_LAYOUTS: &str = "kubernetes/gpu/mig-parted-config.yaml";
+pub(super) const MIG_LABEL: &str = "nvidia.com/mig.config";
+
+pub(super) const DRIVER: &str = "driver";
+pub(super) const POSITION: &str = "position";
+
+/// One machine in both plans.
+#[derive(Clone, Copy)]
+pub(super) struct Pair<'a> {
+    pub old: &'a Host,
+    pub new: &'a Host,
+}
+
+/// A machine keeps its path if it is renamed, and its name if `aic mv` changes its path.
+pub(super) fn pairs<'a>(before: &'a Plan, after: &'a Plan) -> Vec<Pair<'a>> {
+    let mut by_name = FxHashMap::from_iter(after.hosts.iter().map(|host| (&host.name, host)));
+    let mut pairs = Vec::new();
+    let mut others = Vec::new();
+    for old in &before.hosts {
+        match by_name.remove(&old.name) {
+            Some(new) => pairs.push(Pair { old, new }),
+            None => others.push(old),
+        }
+    }
+
+    // An older plan has no paths, but the address or the position of a machine stays too.
+    let identity = |host: &Host| match before.machines.is_empty() {
+        true => position(host).or(host.address.clone()),
+        false => host.path.clone(),
+    };
+    let mut rest = FxHashMap::from_iter(
+        by_name.into_values().filter_map(|host| Some((identity(host)?, host))),
+    );
+    for old in others {
+        pairs.extend(identity(old).and_then(|own| rest.remove(&own)).map(|new| Pair { old, new }));
+    }
+    pairs
+}
+
+/// The new name of each renamed machine, by its old name.
+pub(super) fn renamed<'a>(before: &'a Plan, after: &'a Plan) -> BTreeMap<&'a str, &'a str> {
+    let names = pairs(before, after).into_iter().map(|pair| (&*pair.old.name, &*pair.new.name));
+    names.filter(|(old, new)| old != new).collect()
+}
+
+/// The machines that only the old plan has.
+pub(super) fn removed<'a>(before: &'a Plan, after: &'a Plan) -> Vec<&'a Host> {
+    let kept = rustc_hash::FxHashSet::from_iter(
+        pairs(before, after).into_iter().map(|pair| &pair.old.name),
+    );
+    before.hosts.iter().filter(|host| !kept.contains(&host.name)).collect()
+}
+
+/// The machines whose MIG layout changes under the same name.
+pub(super) fn repartitioned(before: &Plan, after: &Plan) -> BTreeSet<String> {
+    let mut names = BTreeSet::new();
+    for Pair { old, new } in pairs(before, after) {
+        let layout = old.labels.get(MIG_LABEL);
+        if layout.is_some()
+            && layout == new.labels.get(MIG_LABEL)
+            && old.gpu_labels != new.gpu_labels
+        {
+            names.insert(old.name.clone());
+        }
+    }
+    names
+}
+
+type Named<'a> = Vec<(&'a String, &'a Object)>;
+
+/// Takes out the documents of a machine that only move to the directory of another pool. Returns
+/// their old names by their new names.
+pub(super) fn moved_documents<'a>(
+    removed: &mut Named<'a>,
+    added: &mut Named<'a>,
+) -> BTreeMap<&'a String, &'a String> {
+    let in_pool = |name: &'a String| {
+        super::scope::host_of(name)?;
+        Some(name.strip_prefix("hosts/")?.split_once('/')?.1)
+    };
+    let old =
+        BTreeMap::from_iter(removed.iter().filter_map(|entry| Some((in_pool(entry.0)?, *entry))));
+
+    let mut moved = BTreeMap::new();
+    for (name, document) in added.iter() {
+        if let Some((before, same)) = in_pool(name).and_then(|own| old.get(own))
+            && same.value == document.value
+        {
+            moved.insert(*name, *before);
+        }
+    }
+
+    let old_names = BTreeSet::from_iter(moved.values());
+    removed.retain(|(name, _)| !old_names.contains(name));
+    added.retain(|(name, _)| !moved.contains_key(name));
+    moved
+}
+
+impl Plan {
+    fn machine(&self, host: &Host) -> Option<&Machine> {
+        self.machines.get(host.machine?)
+    }
+
+    pub(super) fn is_bmc(&self, host: &Host, interface: &str) -> bool {
+        let port = interface.split('.').next().unwrap_or(interface);
+        self.machine(host).is_some_and(|machine| machine.bmc.iter().any(|name| name == port))
+    }
+
+    fn gpu_model(&self, host: &Host) -> Option<&str> {
+        self.pools.iter().find(|pool| pool.name == host.pool)?.gpu.as_deref()
+    }
+}
+
+pub(super) struct Differences<'a> {
+    before: &'a Plan,
+    after: &'a Plan,
+    /// The install plan of a bundle before 0.6.0, whose plan has no drivers.
+    old_install: Value,
+}
+
+impl<'a> Differences<'a> {
+    pub fn new(old: &Side, [before, after]: [&'a Plan; 2]) -> Result<Self, String> {
+        let old_install = if before.machines.is_empty() { old.json(PATH)? } else { Value::Null };
+        Ok(Self { before, after, old_install })
+    }
+
+    /// What someone must change in or around a machine. A value that a plan lacks is not compared.
+    pub fn of(&self, Pair { old, new }: Pair) -> Vec<Field> {
+        let mut fields = Vec::new();
+        let mut compare = |name: &str, old: Option<&str>, new: Option<&str>| {
+            if old.zip(new).is_some_and(|(old, new)| old != new) {
+                let path = Path(vec![Step::Key(name.into())]);
+                fields.push(Field { path, old: old.map(Value::from), new: new.map(Value::from) });
+            }
+        };
+
+        let machine = self.after.machine(new);
+        match self.before.machine(old).zip(machine) {
+            Some((from, to)) => {
+                for ((name, old), (_, new)) in
+                    from.parts.by_name().into_iter().zip(to.parts.by_name())
+                {
+                    compare(name, Some(old), Some(new));
+                }
+            }
+            None => compare("gpus", self.before.gpu_model(old), self.after.gpu_model(new)),
+        }
+
+        compare(DRIVER, self.old_driver(old), machine.and_then(|own| own.host_driver.as_deref()));
+        if old.bottom_u != new.bottom_u || old.rack != new.rack && !self.is_renamed_rack(old, new) {
+            compare(POSITION, position(old).as_deref(), position(new).as_deref());
+        }
+        fields
+    }
+
+    fn old_driver(&self, host: &Host) -> Option<&str> {
+        if let Some(machine) = self.before.machine(host) {
+            return machine.host_driver.as_deref();
+        }
+        let systems = self.old_install["hardware"][&host.pool].as_object()?;
+        systems.values().find_map(|system| system["gpu_driver"]["version"].as_str())
+    }
+
+    fn is_renamed_rack(&self, old: &Host, new: &Host) -> bool {
+        let has = |plan: &Plan, host: &Host| {
+            plan.racks.iter().any(|rack| Some(&rack.name) == host.rack.as_ref())
+        };
+        !has(self.after, old) && !has(self.before, new)
+    }
+}
+
+fn position(host: &Host) -> Option<String> {
+    Some(format!("unit {} of {}", host.bottom_u?, host.rack.as_ref()?))
+}
+
+/// The changed cells of the address table that belong to a BMC, or to a device that is no node.
+pub(super) fn addresses_set_by_hand<'a>(plan: &Plan, cells: &'a [Field]) -> Vec<&'a Field> {
+    let hosts = FxHashMap::from_iter(plan.hosts.iter().map(|host| (&host.name, host)));
+    let is_manual = |cell: &&Field| match &cell.path.0[..] {
+        [Step::Key(device), Step::Key(interface), Step::Key(column)] if column != "network" => {
+            hosts.get(device).is_none_or(|host| plan.is_bmc(host, interface))
+        }
+        _ => false,
+    };
+    cells.iter().filter(is_manual).collect()
+}

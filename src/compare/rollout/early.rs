@@ -1,0 +1,183 @@
+//! The deletions that cannot wait for the last step: those whose operator leaves, and those whose
+//! name a new object needs.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::super::objects::{Objects, read};
+use super::super::{Change, ChangeKind, Comparison, Impact, Plan, Side, rail_policies};
+use super::objects::delete;
+use super::stages::Stage;
+use super::{Action, Rollout, Task, select};
+use crate::base::compact::Order as _;
+use crate::base::escape::shell_word;
+
+const NETWORK: &str = "kubernetes/network/";
+const SRIOV: &str = "sriovnetwork.openshift.io";
+const ATTACHMENT: &str = "NetworkAttachmentDefinition";
+
+/// What the operators of `kubernetes/network` must undo.
+#[derive(Debug, Default)]
+pub(in crate::compare) struct RailAgents {
+    /// The API groups whose last object is removed, and with it their operator.
+    leaving_groups: BTreeSet<String>,
+    /// The remaining hosts that lose their virtual functions.
+    reset_hosts: BTreeSet<String>,
+    /// The remaining hosts that get their first virtual functions. Their old plugin then fails.
+    converted_hosts: BTreeSet<String>,
+}
+
+impl RailAgents {
+    pub fn between(comparison: &Comparison, sides: [&Side; 2]) -> Self {
+        let Comparison { before, after, changes, .. } = comparison;
+        if !changes.iter().any(|change| change.file.starts_with(NETWORK)) {
+            return Self::default();
+        }
+
+        let [old, new] = sides.map(network_objects);
+        let (had, have) =
+            (with_functions(&old, before, after), with_functions(&new, after, before));
+        Self {
+            leaving_groups: &groups(&old) - &groups(&new),
+            reset_hosts: &had - &have,
+            converted_hosts: &have - &had,
+        }
+    }
+}
+
+fn network_objects(side: &Side) -> Vec<Value> {
+    let mut all = Objects::default();
+    for path in side.paths.iter().filter(|path| path.starts_with(NETWORK)) {
+        all.extend(read(path, &side.read(path).unwrap_or_default(), "").unwrap_or_default());
+    }
+    all.0.into_values().map(|object| object.value).collect()
+}
+
+fn groups(objects: &[Value]) -> BTreeSet<String> {
+    let groups = objects.iter().filter_map(|object| object["apiVersion"].as_str()?.split_once('/'));
+    groups.map(|(group, _)| group.to_owned()).collect()
+}
+
+fn with_functions(objects: &[Value], plan: &Plan, other: &Plan) -> BTreeSet<String> {
+    let policies = objects.iter().filter(|object| object["kind"] == "SriovNetworkNodePolicy");
+    let hosts = policies.filter_map(|policy| rail_policies::selected(policy, plan, other));
+    hosts.flatten().map(str::to_owned).collect()
+}
+
+/// The kinds and names of an object, and of the objects that its controller names after it.
+fn occupied(change: &Change) -> Vec<[&str; 2]> {
+    let Some((kind, name)) = change.name().split_once(' ') else { return Vec::new() };
+    match kind {
+        "LeaderWorkerSet" => vec![["Service", name], ["StatefulSet", name]],
+        "JobSet" | "MPIJob" | "TrainJob" => vec![["Service", name]],
+        // The attachment is in another namespace than its network.
+        _ if change.file.starts_with(NETWORK)
+            && (kind.ends_with("Network") || kind == ATTACHMENT) =>
+        {
+            vec![[ATTACHMENT, name.rsplit('/').next().unwrap_or(name)]]
+        }
+        _ => vec![[kind, name]],
+    }
+}
+
+impl<'a> Rollout<'a> {
+    /// The removed objects of a directory that are in the way of added objects.
+    pub(super) fn displaced(&self, directory: &str) -> Vec<&'a Change> {
+        let added = self
+            .comparison
+            .changes
+            .iter()
+            .filter(|change| matches!(change.what, ChangeKind::Added { .. }));
+        let needed = BTreeSet::from_iter(added.flat_map(occupied));
+
+        select(self.changes(&[Stage::Removal]), |old| {
+            old.file.starts_with(directory)
+                && occupied(old).iter().any(|name| needed.contains(name))
+        })
+    }
+
+    /// The network objects that [`Self::release_rails`] deletes, in that order.
+    pub(super) fn released_rails(&self) -> Vec<&'a Change> {
+        let agents = &self.comparison.rail_agents;
+        let displaced = self.displaced(NETWORK);
+        let mut changes = select(self.changes(&[Stage::Removal]), |old| {
+            let needs_operator = agents.leaving_groups.contains(&old.group)
+                || old.group == SRIOV && !agents.reset_hosts.is_empty()
+                || old.group != SRIOV && !agents.converted_hosts.is_empty();
+            old.file.starts_with(NETWORK) && needs_operator
+                || displaced.iter().any(|other| std::ptr::eq(*other, old))
+        });
+
+        // The pool configuration limits how many nodes the other deletions drain at once.
+        changes.order_by_key(|change| {
+            let is_network = occupied(change).iter().any(|[kind, _]| *kind == ATTACHMENT);
+            (!is_network, change.name().starts_with("SriovNetworkPoolConfig "))
+        });
+        changes
+    }
+
+    pub(super) fn release_rails(&self) -> Task {
+        let changes = self.released_rails();
+        let agents = &self.comparison.rail_agents;
+        let mut task =
+            Task::new("Remove the old rail networks while their operator runs", &changes);
+        if changes.is_empty() {
+            return task;
+        }
+        task.actions.extend(self.suspend_gitops());
+
+        let [reset, converted] = [&agents.reset_hosts, &agents.converted_hosts]
+            .map(|names| select(self.staying.iter().copied(), |host| names.contains(&host.name)));
+        let hosts = [&reset[..], &converted].concat();
+        if !hosts.is_empty() {
+            task.impact = if reset.is_empty() { Impact::Drain } else { Impact::Reboot };
+            task.actions.extend(self.checkpoints(&hosts));
+            task.actions.push(Action::operate("detach", &hosts));
+        }
+        task.actions.extend(changes.iter().copied().filter_map(delete));
+
+        let mut of_sriov = changes.iter().copied().filter(|change| change.group == SRIOV);
+        let namespace = of_sriov.find_map(super::tenants::namespace_of).map(shell_word);
+        if let Some(namespace) = namespace.as_ref().filter(|_| !reset.is_empty()) {
+            task.note("Only the SR-IOV operator can undo its host settings. It reboots the nodes.");
+            task.actions.push(Action::operate(&format!("no-functions {namespace}"), &reset));
+        }
+        if !hosts.is_empty() {
+            task.actions.push(Action::operate("uncordon", &hosts));
+        }
+
+        if let Some(namespace) = namespace
+            && agents.leaving_groups.contains(SRIOV)
+            && !self.changes(&[Stage::Operators]).is_empty()
+        {
+            // This object of the chart has a finalizer too.
+            let config = format!("sriovoperatorconfig.{SRIOV} default -n {namespace}");
+            task.run(format!("kubectl delete {config} --ignore-not-found"));
+        }
+        task
+    }
+
+    /// A GitOps controller would restore an object that is deleted before the push.
+    pub(super) fn suspend_gitops(&self) -> Option<Action> {
+        let controller = self.comparison.controller;
+        let text = format!("suspend {controller}, and resume it right after you push the bundle");
+        self.has_gitops().then(|| Action::instruction(text))
+    }
+
+    /// Deletes the workloads' objects whose names are needed again, with their dependents.
+    pub(super) fn free_names(&self) -> Vec<Action> {
+        let mut actions = Vec::new();
+        for change in self.displaced("kubernetes/workloads/") {
+            let Some(Action::Run(command)) = delete(change) else { continue };
+            actions.extend(self.suspend_gitops());
+            actions.push(Action::Note(format!(
+                "Outage: {} is deleted first, because its name is needed.",
+                change.name()
+            )));
+            actions.extend(self.last_checkpoint(change));
+            actions.push(Action::Run(command + " --cascade=foreground"));
+        }
+        actions.into_iter().map(Action::precondition).collect()
+    }
+}

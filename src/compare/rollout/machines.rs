@@ -1,0 +1,93 @@
+//! Changes the parts, the position and the driver of machines while they are drained.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::super::fields::Field;
+use super::super::machines::{DRIVER, POSITION};
+use super::super::plan::Host;
+use super::super::scope::node_of;
+use super::platforms::fields;
+use super::stages::Stage;
+use super::{Action, Rollout, Task};
+
+/// Describes a changed value, such as `gpus: 4 × l40s becomes 4 × h100_pcie`.
+pub(super) fn change_of(name: &str, field: &Field) -> String {
+    let [old, new] = [&field.old, &field.new].map(|value| {
+        value.as_ref().and_then(Value::as_str).filter(|text| !text.is_empty()).unwrap_or("none")
+    });
+    format!("{name}: {old} becomes {new}")
+}
+
+/// What changes in each machine, by its old name.
+pub(super) type Work<'a> = BTreeMap<&'a str, &'a [Field]>;
+
+/// Whether a cable starts at a machine that is moved.
+pub(super) fn moves_with_machine(work: &Work, cable: &str) -> bool {
+    let fields = cable.split(' ').next().and_then(|host| work.get(host));
+    fields.is_some_and(|all| all.iter().any(|field| field.path.starts_with(POSITION)))
+}
+
+impl<'a> Rollout<'a> {
+    pub(super) fn machine_work(&self) -> Work<'a> {
+        let changes = self.changes(&[Stage::Machine]).into_iter();
+        changes.filter_map(|change| Some((node_of(change.name())?, fields(change)))).collect()
+    }
+
+    /// The instruction for machines that run no pods.
+    pub(super) fn work_on(&self, work: &Work, hosts: &[&Host]) -> Option<Action> {
+        let mut items = Vec::new();
+        let mut has_hardware = false;
+        for host in hosts {
+            for field in work.get(&*host.name).copied().unwrap_or_default() {
+                items.push(change_of(&format!("{} {}", host.name, field.path), field));
+                has_hardware |= !field.path.starts_with(DRIVER);
+            }
+
+            let start = format!("{} ", host.name);
+            let cables =
+                self.comparison.moved_cables.iter().filter(|cable| cable.starts_with(&start));
+            items.extend(cables.filter(|cable| moves_with_machine(work, cable)).cloned());
+        }
+
+        let text = match has_hardware {
+            true => "switch these machines off, make these changes, and start them again:",
+            false => "install the new driver, and reboot:",
+        };
+        (!items.is_empty()).then(|| Action::Do(text.into(), items))
+    }
+
+    pub(super) fn machines(&self) -> Task {
+        let changes = self.changes(&[Stage::Machine]);
+        let work = self.machine_work();
+        let mut task = Task::new("Change the machines", &changes);
+
+        let resting = super::select(&self.after.hosts, |host| host.maintenance);
+        task.actions.extend(self.work_on(&work, &resting));
+
+        self.in_batches(&mut task, &self.touched(changes), |hosts| {
+            let mut actions = Vec::from_iter(self.work_on(&work, hosts));
+            actions.push(Action::operate("rebooted", hosts));
+            self.drained(hosts, actions)
+        });
+        task
+    }
+
+    /// Runs after the operators have their new configuration.
+    pub(super) fn verify_machines(&self) -> Task {
+        let changes = self.changes(&[Stage::Machine]);
+        let mut task = Task {
+            impact: super::Impact::None,
+            ..Task::new("Verify the changed machines", &changes)
+        };
+        let hosts = self.touched(changes);
+        if !hosts.is_empty() {
+            task.actions.push(self.ready(" --only infrastructure"));
+            let text =
+                "collect evidence as acceptance/README.md describes, and run `aic verify` for:";
+            task.ask_for(text, super::listed_names(&hosts));
+        }
+        task
+    }
+}

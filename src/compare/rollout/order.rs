@@ -1,0 +1,178 @@
+//! Orders the tasks of a rollout by what each of them needs.
+
+use std::collections::BTreeSet;
+
+use super::super::plan::Workload;
+use super::{Action, Impact, Rollout, Task, names};
+
+/// Tasks that stay together. Without a dependency, the phases run in this order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Phase {
+    Preparation,
+    Maintenance,
+    Upgrade,
+    Network,
+    Join,
+    Leave,
+    Hosts,
+    Infrastructure,
+    Devices,
+    Workloads,
+    Removal,
+}
+
+use Phase::*;
+
+const PHASES: [Phase; 11] = [
+    Preparation,
+    Maintenance,
+    Upgrade,
+    Network,
+    Join,
+    Leave,
+    Hosts,
+    Infrastructure,
+    Devices,
+    Workloads,
+    Removal,
+];
+
+impl Rollout<'_> {
+    fn tasks_of(&self, phase: Phase) -> Vec<Task> {
+        match phase {
+            Preparation => vec![
+                self.losses(),
+                self.review(),
+                self.revoke_access(),
+                self.admission(),
+                self.prerequisites(),
+                self.autoscalers(),
+                self.mirror(),
+                self.hand_over(),
+                self.fence_dead_hosts(),
+            ],
+            Maintenance => vec![self.start_maintenance()],
+            Upgrade => {
+                vec![self.disks(), self.upgrade(), self.stop_gpu_pods(), self.release_rails()]
+            }
+            Network => vec![self.network()],
+            Join => vec![self.end_maintenance(), self.machines(), self.replacement(), self.join()],
+            Leave => vec![self.leave(), self.network_of_removed_hosts()],
+            Hosts => vec![self.platform(), self.host_settings(), self.partitions()],
+            Infrastructure => vec![self.infrastructure()],
+            Devices => vec![self.evacuation(), self.driver(), self.verify_machines()],
+            Workloads => vec![self.workloads(), self.switch_traffic()],
+            Removal => vec![self.removal()],
+        }
+    }
+
+    /// A pod on a dead host keeps its volumes, so it could not move before that host's drain.
+    fn fence_dead_hosts(&self) -> Task {
+        let mut hosts = Vec::new();
+        for group in [self.hosts_changed_to(true), self.removed()] {
+            if self.frees(&names(&group)).is_some() {
+                hosts.extend(group);
+            }
+        }
+
+        let mut task =
+            Task::of_hosts("Release the pods of hosts that are down", Impact::None, &hosts);
+        task.actions.extend(hosts.iter().map(|host| Action::operate("fence", &[host])));
+        task
+    }
+
+    /// The later phase that a phase must wait for in this rollout.
+    fn awaited_by(&self, phase: Phase) -> Option<Phase> {
+        // A sender must not use larger packets than its path carries.
+        let shrinks_packets =
+            || self.lowers_mtu() && self.joining.is_empty() && self.comparison.disks.is_empty();
+        match phase {
+            Network if shrinks_packets() => Some(Hosts),
+            Hosts if shrinks_packets() => Some(Infrastructure),
+            Maintenance => self.frees(&names(&self.hosts_changed_to(true))),
+            Leave => self.frees(&names(&self.removed())),
+            _ => None,
+        }
+    }
+
+    /// The phase after which the pods on some hosts can be evicted. A server that the change moves
+    /// or removes may have no other node, and its PodDisruptionBudget would block the drain.
+    fn frees(&self, hosts: &BTreeSet<&str>) -> Option<Phase> {
+        let joining = names(&self.joining);
+        let staying = names(&self.staying);
+
+        let mut last = None;
+        for old in &self.before.workloads {
+            let nodes = old.candidates();
+            if nodes.is_disjoint(hosts) {
+                continue;
+            }
+
+            let is_same = |new: &&Workload| new.name == old.name && new.namespace == old.namespace;
+            match self.after.workloads.iter().find(is_same).map(Workload::candidates) {
+                None if nodes.is_disjoint(&staying) => return Some(Removal),
+                Some(new)
+                    if nodes.is_disjoint(&new) && !new.is_empty()
+                        || !(&new - &joining).is_subset(&nodes) =>
+                {
+                    last = Some(Workloads)
+                }
+                _ => {}
+            }
+        }
+        last
+    }
+
+    /// The tasks that have work, up to the first task that stops the rollout.
+    pub(super) fn tasks(&self) -> Vec<Task> {
+        // An old plan without a cluster name means a first installation.
+        if self.before.cluster.name.is_empty() && !self.after.cluster.name.is_empty() {
+            return vec![self.installation()];
+        }
+
+        let mut waiting = Vec::from(PHASES.map(|phase| (phase, self.awaited_by(phase))));
+        let mut tasks = Vec::new();
+        while let Some(next) = waiting
+            .iter()
+            .position(|(_, awaited)| waiting.iter().all(|(other, _)| Some(*other) != *awaited))
+        {
+            tasks.extend(self.tasks_of(waiting.remove(next).0));
+        }
+
+        push_once(&mut tasks);
+        tasks.retain(Task::has_work);
+        if let Some(last) = tasks.iter().position(Task::stops) {
+            tasks.truncate(last + 1);
+        }
+        tasks
+    }
+}
+
+/// A GitOps controller applies the whole bundle at the first push. This moves the preconditions of
+/// all later actions before it, and leaves only the wait of each later push.
+fn push_once(tasks: &mut [Task]) {
+    let is_push = |action: &Action| matches!(action, Action::Push { .. });
+    let Some(first) = tasks.iter().position(|task| task.actions.iter().any(is_push)) else {
+        return;
+    };
+    let position = tasks[first].actions.iter().take_while(|action| !is_push(action)).count();
+
+    // The step is as disruptive as all objects that it applies.
+    let pushed = tasks.iter().filter(|task| task.actions.iter().any(is_push));
+    tasks[first].impact = pushed.map(|task| task.impact).max().unwrap_or_default();
+
+    let mut preconditions = Vec::new();
+    for (index, task) in tasks.iter_mut().enumerate().skip(first) {
+        let later = task.actions.split_off(if index == first { position + 1 } else { 0 });
+        for action in later {
+            match action {
+                Action::Precondition(_) if preconditions.contains(&action) => {}
+                Action::Precondition(_) => preconditions.push(action),
+                Action::Push { wait } => task.ask(wait),
+                _ => task.actions.push(action),
+            }
+        }
+    }
+
+    tasks[first].actions.splice(position..position, preconditions);
+}

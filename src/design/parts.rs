@@ -1,0 +1,53 @@
+//! Describes what is inside a server, for the parts list and for the comparison of machines.
+
+use serde::{Deserialize, Serialize};
+
+use super::{DeviceKind, System};
+
+/// Each field is a list such as `2 × nvme_1920; 8 × nvme_3840`. It is empty without such parts.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ServerParts {
+    pub cpus: String,
+    pub memory: String,
+    pub gpus: String,
+    pub nics: String,
+    pub disks: String,
+}
+
+impl ServerParts {
+    pub fn of(system: &System) -> Self {
+        let [mut cpus, mut gpus, mut nics, mut disks]: [Vec<String>; 4] = Default::default();
+        for device in &system.devices {
+            match &device.kind {
+                DeviceKind::Cpu(cpu) => cpus.push(format!("{} ({} cores)", cpu.name, cpu.cores)),
+                DeviceKind::Gpu(gpu) => gpus.push(gpu.name.clone()),
+                DeviceKind::Nic(nic) => nics.push(nic.name.clone()),
+                DeviceKind::Disk(disk) => {
+                    disks.push(format!("{} ({} {})", disk.name, disk.capacity, disk.interface))
+                }
+                DeviceKind::Bridge | DeviceKind::NvSwitch | DeviceKind::Cage => {}
+            }
+        }
+
+        let [cpus, gpus, nics, disks] = [cpus, gpus, nics, disks].map(counted);
+        let memory = system.memory.map(|memory| memory.to_string()).unwrap_or_default();
+        Self { cpus, memory, gpus, nics, disks }
+    }
+
+    pub fn by_name(&self) -> [(&'static str, &str); 5] {
+        [
+            ("cpus", &self.cpus),
+            ("memory", &self.memory),
+            ("gpus", &self.gpus),
+            ("nics", &self.nics),
+            ("disks", &self.disks),
+        ]
+    }
+}
+
+fn counted(mut models: Vec<String>) -> String {
+    models.sort();
+    let groups = models.chunk_by(|a, b| a == b);
+    Vec::from_iter(groups.map(|same| format!("{} × {}", same.len(), same[0]))).join("; ")
+}
