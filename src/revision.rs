@@ -126,6 +126,33 @@ impl Sources for Revision {
     }
 }
 
+/// Compares when two lines entered a file on the default branch, which is the deployed one. Each
+/// line is given by its start. `None` if the history does not tell.
+pub(crate) fn order_of_lines(
+    root: &Path,
+    file: &str,
+    starts: [&str; 2],
+) -> Option<std::cmp::Ordering> {
+    let repository = Repository::discover(root).ok()?;
+    let commits_before = |branch: &str, start: &str| {
+        let search = format!("-S\n{start}");
+        let commit = repository
+            .git(&["log", "--first-parent", "-1", "-s", "--format=%H", &search, branch, "--", file])
+            .ok()?;
+        let count =
+            repository.git(&["rev-list", "--first-parent", "--count", commit.trim()]).ok()?;
+        count.trim().parse::<u64>().ok()
+    };
+
+    for branch in ["origin/HEAD", "origin/main", "origin/master", "main", "master", "HEAD"] {
+        let [first, second] = starts.map(|start| commits_before(branch, start).unwrap_or(u64::MAX));
+        if first != second {
+            return Some(first.cmp(&second));
+        }
+    }
+    None
+}
+
 /// The Git repository that contains a project.
 struct Repository {
     /// The project directory, in which `git` runs.

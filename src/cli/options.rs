@@ -6,6 +6,7 @@ use super::{CompileArgs, progress};
 use crate::base::Sources;
 use crate::base::escape::shell_word;
 use crate::compile::{Request, run};
+use crate::design::{Remedy, replan};
 use crate::lang::Options;
 use crate::project::{Target, targets};
 use crate::revision::Revision;
@@ -117,6 +118,7 @@ pub fn compile_from(
     let _progress = progress::begin("checking the design");
     let mut compilation = compile_with(sources, target, common, options(target, common)?, false)?;
     default_bundle_path(&mut compilation, target);
+    blame_later_devices(&mut compilation, target, &lock_of(target, common)?);
     add_flags_to_help(&mut compilation, target, common);
     blame_parameter_files(&mut compilation, target, common);
     Ok(compilation)
@@ -149,12 +151,46 @@ pub fn check(
     if common.lock.is_some() {
         require_lock(&lock_of(target, common)?, &checked.compilation)?;
     }
+    blame_later_devices(&mut checked.compilation, target, &lock_of(target, common)?);
     add_flags_to_help(&mut checked.compilation, target, common);
     blame_parameter_files(&mut checked.compilation, target, common);
     if default_bundle_path(&mut checked.compilation, target) {
         checked.bundle = None;
     }
     Ok(checked)
+}
+
+/// If two merged branches assign one value twice, the earlier device may be installed already. The
+/// help therefore names the later one, and `aic replan` prefers it.
+fn blame_later_devices(c: &mut Compilation, target: &Target, lock_file: &str) {
+    if c.design.lock.faults.is_empty() {
+        return;
+    }
+
+    let mut faults = c.design.lock.faults.clone();
+    for fault in &mut faults {
+        let Remedy::Replan(paths) = &mut fault.mend else { continue };
+        let [first, second] = &paths[..] else { continue };
+
+        let starts = [&*format!("{first} "), &format!("{second} ")];
+        let Some(order) = crate::revision::order_of_lines(&target.disk.root, lock_file, starts)
+        else {
+            continue;
+        };
+        if order.is_lt() {
+            paths.reverse();
+        }
+
+        let help = format!(
+            "run `{}`, because `{}` was merged first and may be installed",
+            replan(&paths[0]),
+            paths[1]
+        );
+        for diagnostic in c.diagnostics.iter_mut().filter(|own| own.message == fault.message) {
+            diagnostic.help = Some(help.clone());
+        }
+    }
+    std::sync::Arc::make_mut(&mut c.design_mut().lock).faults = faults;
 }
 
 /// Reports a wrong parameter in the last file that sets it.

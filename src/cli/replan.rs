@@ -147,6 +147,9 @@ fn apply_required_moves(site: &Site, c: Compilation, arguments: &Arguments) -> R
     for path in lock.things.keys().filter(|path| new.get(path).is_none()) {
         print_line(&format!("{path}: no longer in the plan, so its lock entry is removed"))?;
     }
+    // A moved cable gets its new length from the next plan.
+    let replanned = site.with_lock(&new)?;
+    let new = if replanned.has_errors() { new } else { merged(&new, &planned_lock(&replanned)) };
     finish(site, &requested, Some(new).filter(|_| !arguments.dry_run))
 }
 
@@ -173,6 +176,13 @@ fn replan_fresh(
     }
     let new = merged(rest, &planned_lock(&fresh));
     let moved = moves(old, &new);
+    if moved.is_empty() && print_new_addresses(old, &new)? {
+        if should_apply && !arguments.dry_run {
+            return site.write(&new).map(|()| 0);
+        }
+        return print_line("nothing was written; `--fresh` without `--dry-run` applies this");
+    }
+
     if !should_apply && !moved.is_empty() {
         let command = replan(arguments.paths.first().map_or("PATH", String::as_str));
         print_line(&format!(
@@ -180,6 +190,22 @@ fn replan_fresh(
         ))?;
     }
     finish(site, &moved, Some(new).filter(|_| should_apply && !arguments.dry_run))
+}
+
+/// An address on a network of another name is no move, but it changes a deployed device too.
+/// Returns whether there is one.
+fn print_new_addresses(old: &Lock, new: &Lock) -> Result<bool, String> {
+    let mut has_any = false;
+    for (path, device) in &new.things {
+        let Some(deployed) = old.get(path) else { continue };
+        for (network, address) in &device.addresses {
+            if !deployed.addresses.values().any(|known| known == address) {
+                print_line(&format!("{path}: gets the new address {address} on {network}"))?;
+                has_any = true;
+            }
+        }
+    }
+    Ok(has_any)
 }
 
 /// Writes the lock file, if given, and prints the moves.

@@ -113,7 +113,8 @@ fn attributes(sites: &[Target]) -> String {
         format!("{pattern}/** linguist-generated -text\n")
     });
     let comment = "# Pull requests collapse generated files, and Git keeps their line endings.\n";
-    comment.to_owned() + &lines.collect::<String>()
+    let acceptances = "# Branches add their lines without a conflict.\naic.accept merge=union\n";
+    comment.to_owned() + &lines.collect::<String>() + acceptances
 }
 
 /// A test that fails if the site loses GPUs or gets another kind of warning.

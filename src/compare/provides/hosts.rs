@@ -85,8 +85,8 @@ pub fn renumbered(old: &World, new: &World) -> Option<Lost> {
 
     let source = Source::from(format!("kubernetes/nodes/{}.yaml", pool?).as_str());
     let event = format!(
-        "change ({}); to keep them, run `aic lock` on the old revision and commit the lock \
-        file",
+        "change ({}); to keep them, restore their lines of the lock file, or run `aic lock` on the \
+        old revision if it has none",
         some_of(&moves)
     );
     Some(Lost {
