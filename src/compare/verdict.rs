@@ -43,7 +43,7 @@ impl Source {
     }
 }
 
-fn checksum(text: &str) -> String {
+pub(super) fn checksum(text: &str) -> String {
     format!("{:08x}", xxhash_rust::xxh3::xxh3_64(text.as_bytes()) >> 32)
 }
 
@@ -115,12 +115,6 @@ impl Change {
         self.impact.is_gated() && !self.is_unchecked
     }
 
-    /// Like [`Loss::extent`]. It covers only what a report shows.
-    #[cfg(not(target_arch = "wasm32"))]
-    pub(crate) fn extent(&self) -> String {
-        checksum(&serde_json::to_string(&self.what).unwrap_or_default())
-    }
-
     /// The object's name, or else the file's path.
     pub(crate) fn name(&self) -> &str {
         self.object.as_deref().unwrap_or(&self.file)
@@ -177,6 +171,32 @@ impl Comparison {
             .then(|| format!("Unavailable until a new pod is ready: {}", some_of(servers)))
     }
 
+    /// The machines that leave the cluster, as a sentence.
+    pub(super) fn removal(&self) -> Option<String> {
+        let hosts = super::machines::removed(&self.before, &self.after);
+        if hosts.is_empty() {
+            return None;
+        }
+
+        let gpus = match hosts.iter().map(|host| self.before.gpus(host)).sum() {
+            0 => String::new(),
+            gpus => format!(" with {}", count_of(gpus, "GPU")),
+        };
+        let names = Vec::from_iter(hosts.iter().map(|host| host.name.clone()));
+        Some(format!("Removes {}{gpus}: {}", count_of(hosts.len(), "host"), some_of(&names)))
+    }
+
+    /// The title of an impact, unless no procedure exists for any of its changes.
+    pub(super) fn title_of(&self, impact: Impact) -> &'static str {
+        let mut changes = self.changes.iter().filter(|change| change.impact == impact);
+        match impact {
+            Impact::Rebuild if changes.all(super::rollout::is_impossible) => {
+                "The running cluster cannot be changed in this way"
+            }
+            _ => impact.title(),
+        }
+    }
+
     /// The most important thing to say about the change.
     pub fn headline(&self) -> String {
         let known = self.changes.iter().filter(|change| !change.is_unchecked);
@@ -195,7 +215,12 @@ impl Comparison {
             [] if worst == Impact::None && unchecked > 0 => {
                 format!("Nothing declared is lost; not checked: {}", count_of(unchecked, "change"))
             }
-            [] => worst.title().into(),
+            [] if worst <= Impact::Drain
+                && let Some(text) = self.removal() =>
+            {
+                text
+            }
+            [] => self.title_of(worst).into(),
         }
     }
 }

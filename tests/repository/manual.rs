@@ -56,6 +56,9 @@ impl Reader {
 
         let levels = Levels::default().asking(Some(env!("CARGO_PKG_VERSION")));
         let c = aic::check(&files, "cluster.aic", Default::default(), &levels).compilation;
+        if !c.has_errors() {
+            crate::review::revisions::assert_same_as_revision(&files);
+        }
         (c.has_errors() == options.contains(&"fails"))
             .then_some(())
             .ok_or_else(|| format!("{:?}", reported(&c)))

@@ -136,10 +136,10 @@ fn documents_and_playbooks_may_be_missing() {
 #[test]
 fn an_unreadable_driver_version_is_an_error() {
     let dir = project("6.4.1", "6.4.3");
-    let path = dir.path().join("old").join(INSTALL_PLAN);
+    let path = dir.path().join("old/plan.json");
     let plan = std::fs::read_to_string(&path).unwrap();
     std::fs::write(&path, plan.replace("\"6.4.1\"", "6.4")).unwrap();
 
     let (code, report) = diff(dir.path(), &[]);
-    assert!(code == 2 && report.contains(INSTALL_PLAN), "{report}");
+    assert!(code == 2 && report.contains("plan.json"), "{report}");
 }

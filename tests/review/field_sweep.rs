@@ -211,7 +211,12 @@ fn set(slot: &Slot, value: String, (files, old, reported): &Base) -> Option<Outc
             .map(str::to_owned)
             .collect::<BTreeSet<_>>()
     };
+    if !comparison.losses.is_empty() {
+        super::verdicts::assert_same_losses(files, &edited);
+    }
+
     let steps = rollout::steps(&comparison);
+    assert_eq!(steps.iter().any(|step| step.title == "Losses"), !comparison.losses.is_empty());
     // Preflight reads the hardware in the inventory and the install plan, which needs no step.
     // No generated pod reads NCCL's topology, which is the only XML file.
     let passive = [".md", ".svg", ".csv", ".xml", "/inventory.ini", "/install-plan.json"];

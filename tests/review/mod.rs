@@ -7,5 +7,8 @@ pub mod git;
 pub mod impacts;
 mod local_data;
 mod losses;
+mod machines;
 mod pull_requests;
+pub mod revisions;
 mod rollouts;
+mod verdicts;

@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::common::{aic, directory, edited, example, sample, write_files};
 
 /// Runs a shell command with `aic` on the path and with a fixed Git identity.
-fn sh(dir: &Path, command: &str, variables: &[(&str, String)]) -> (bool, String) {
+pub fn sh(dir: &Path, command: &str, variables: &[(&str, String)]) -> (bool, String) {
     let program = Path::new(env!("CARGO_BIN_EXE_aic")).parent().unwrap().display();
     let out = Command::new("sh")
         .args(["-ec", command])
@@ -28,17 +28,17 @@ fn sh(dir: &Path, command: &str, variables: &[(&str, String)]) -> (bool, String)
 }
 
 #[track_caller]
-fn run(dir: &Path, command: &str) -> String {
+pub fn run(dir: &Path, command: &str) -> String {
     let (passed, out) = sh(dir, command, &[]);
     assert!(passed, "{command}: {out}");
     out
 }
 
-fn edit(file: &Path, old: &str, new: &str) {
+pub fn edit(file: &Path, old: &str, new: &str) {
     write(file, edited(&read_to_string(file).unwrap(), old, new)).unwrap();
 }
 
-const COMMIT: &str = "git init -q -b main; git add -A; git commit -qm one";
+pub const COMMIT: &str = "git init -q -b main; git add -A; git commit -qm one";
 
 #[test]
 fn the_comment_has_one_verdict_for_every_site_test_and_bundle() {

@@ -181,10 +181,7 @@ fn an_amd_driver_of_the_hosts_is_replaced_in_batches() {
     let design = edited(&edited(DESIGN, "l40s_2u", amd), "\"580\"", "\"6.4.1\"");
     let steps = steps(&design, &[("6.4.1", "6.4.3")]);
 
-    assert_order(
-        &steps,
-        &["Replace the AMD driver", "r-gpu-0", "install the new driver", "r-gpu-3"],
-    );
+    assert_order(&steps, &["Change the machines", "r-gpu-0", "install the new driver", "r-gpu-3"]);
     assert!(!rollout::markdown(&steps, "").contains("r-app-0"));
 }
 
@@ -422,7 +419,14 @@ fn a_change_that_the_cluster_refuses_stops_the_rollout() {
         steps(DESIGN, &[("size = 1TB", "size = 500GB")]),
         steps(&k3s, &[("endpoint = 10.10.0.10", "endpoint = 10.10.0.11")]),
     ] {
-        assert!(steps[0].commands[0].starts_with("# Stop here"), "{steps:#?}");
+        assert!(
+            steps
+                .iter()
+                .filter(|step| step.title != "Losses")
+                .map(|step| &step.commands[0][..11])
+                .eq(["# Stop here"]),
+            "{steps:#?}"
+        );
     }
 }
 
@@ -532,7 +536,7 @@ fn new_code_in_a_pools_script_has_no_impact_but_new_settings_do() {
 
         // The plan of such a bundle has no disks.
         let old =
-            with_file(new, "plan.json", new["plan.json"].replace("\"disks\":", "\"unread\":"));
+            with_file(new, "plan.json", new["plan.json"].replace("\"disks\": [", "\"unread\": ["));
         diff(&with_file(&old, path, text), new).worst()
     };
 

@@ -587,7 +587,8 @@ fn lock_lifecycle_through_cli() {
     let (code, _, stderr) = aic(&lab, &["mv", "shelf.gpu", "node"]);
     assert_eq!(code, 0, "{stderr}");
     let (_, out, _) = aic(&lab, &["diff", "build", "cluster.aic"]);
-    assert_eq!(out.trim(), "no difference");
+    // plan.json has the new paths.
+    assert_eq!(out.trim(), "only scripts, pages or other derived files change");
 
     // Rename a network that shares its fabric's name. Both renames survive lock file recovery.
     assert!(aic(&lab, &["mv", "lab", "lan"]).2.contains("fabric.lab or network.lab"));

@@ -10,7 +10,7 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use serde_json::{Value, json};
 
-use super::facts::{Lost, Source, Topic};
+use super::facts::{Facts, Guarantee, Lost, Source, Topic};
 use super::grants::{API_SERVER, Direction, Grant, Grants, Peer, api_servers};
 use super::world::{NAMESPACE_NAME, Pods, World, entries, items, keys_of, selects, text};
 use crate::base::names::{count_of, matches};
@@ -47,6 +47,26 @@ struct Network<'a> {
     parties: BTreeMap<String, Vec<Party<'a>>>,
     /// The ranges that only the new cluster uses for its hosts, pods or Services.
     claimed: OnceCell<Vec<IpNet>>,
+}
+
+/// Cilium allows a DNS name only if it sees the lookup, so that rule must keep its servers.
+pub fn add_name_lookups(world: &World, facts: &mut Facts) {
+    for policy in world.all("CiliumNetworkPolicy") {
+        let rules = items(&policy.spec()["egress"]);
+        if rules.iter().all(|rule| rule["toFQDNs"].is_null()) {
+            continue;
+        }
+
+        let lookups = rules.iter().filter(|rule| !rule["toPorts"][0]["rules"]["dns"].is_null());
+        let servers = lookups.flat_map(|rule| items(&rule["toEndpoints"]));
+        let servers = Guarantee::names(
+            servers.map(|pods| format!("the DNS servers {}", pods["matchLabels"])),
+        );
+
+        let names = format!("the names in {}", policy.title());
+        facts.add(&names, Guarantee::Anchor, policy);
+        facts.add(format!("the lookup of {names}"), servers, policy).below(&names);
+    }
 }
 
 pub fn losses<'a>(old: &'a World<'a>, new: &'a World<'a>) -> Vec<Lost> {
@@ -380,10 +400,14 @@ impl<'a> Network<'a> {
 
         let allows = |age: usize, protocol: &str, port: u64| {
             grants[age].iter().all(|side| {
-                let matching =
-                    Vec::from_iter(side.iter().filter(|grant| {
-                        has_port(grant, protocol, port, pods.map(|pods| pods[age]))
-                    }));
+                let matching = Vec::from_iter(side.iter().filter(|grant| {
+                    let has =
+                        |protocol| has_port(grant, protocol, port, pods.map(|pods| pods[age]));
+                    // Cilium's `ANY` on a port is no sign that anything uses SCTP there.
+                    let is_incidental =
+                        age == OLD && protocol == "SCTP" && !grant.ports.is_empty() && has("ANY");
+                    has(protocol) && !is_incidental
+                }));
                 !matching.is_empty() && matching.iter().all(|grant| !grant.is_denial)
             })
         };

@@ -40,8 +40,11 @@ pub fn add(world: &World, old: &World, facts: &mut Facts) {
             format!("kubernetes/gateways/gateway-{}.yaml", gateway.name).as_str().into(),
         ));
     }
+    let mut classes = BTreeMap::new();
     for claim in world.all("PersistentVolumeClaim") {
-        subjects.push((format!("volume `{}`", claim.name()), claim.into()));
+        let subject = format!("volume `{}`", claim.name());
+        classes.insert(subject.clone(), super::world::text(&claim.spec()["storageClassName"]));
+        subjects.push((subject, claim.into()));
     }
 
     let Some(points) = &plan.single_points_of_failure else { return };
@@ -63,9 +66,12 @@ pub fn add(world: &World, old: &World, facts: &mut Facts) {
         let guarantee =
             Guarantee::names(survived.map(|kind| format!("protection against a failed {kind}")));
         facts.add(&subject, Guarantee::Anchor, source.clone());
-        facts
+        let fact = facts
             .add(format!("the redundancy of {}", subject.replace('`', "")), guarantee, source)
             .below(&subject);
+        if let Some(class) = classes.get(&subject) {
+            fact.below(&super::volumes::copies_in_class(class));
+        }
     }
 }
 

@@ -140,9 +140,11 @@ fn add_claim<'a>(world: &World<'a>, claim: &Declared<'a>, facts: &mut Facts) {
     if let Some(backend) = world.get("PersistentVolume", "", text(&spec["volumeName"])).or(class) {
         facts.add(format!("the backend of {volume}"), location(backend), backend).below(&bound);
         if let Some(copies) = copies(world, backend) {
-            facts
-                .add(format!("the number of copies of {volume}"), at_least(copies), backend)
-                .below(&bound);
+            let subject = match backend.value["parameters"].get("numberOfReplicas") {
+                Some(_) => copies_in_class(backend.name()),
+                None => format!("the number of copies of {volume}"),
+            };
+            facts.add(subject, at_least(copies), backend).below(&bound);
         }
     }
 
@@ -180,6 +182,11 @@ fn location(backend: &Object) -> Guarantee {
         settings.insert("write access".into(), String::new());
     }
     Guarantee::Entries(settings)
+}
+
+/// Longhorn reads a class only when it creates a volume, so the existing volumes lose nothing.
+pub(super) fn copies_in_class(class: &str) -> String {
+    format!("the number of copies of new volumes in StorageClass {class}")
 }
 
 fn copies<'a>(world: &World<'a>, class: &'a Object) -> Option<&'a Value> {

@@ -59,7 +59,8 @@ fn summary(comparison: &Comparison, sections: &[Section], limit: usize) -> Strin
         let _ = writeln!(out, "- **Lost:** {}{line}", crate::base::escape::prose(&loss.text()));
     }
 
-    out.extend(comparison.interruption().map(|text| format!("- **{}**\n", markup(&text))));
+    let outages = comparison.removal().into_iter().chain(comparison.interruption());
+    out.extend(outages.map(|text| format!("- **{}**\n", markup(&text))));
     for section in
         sections.iter().filter(|section| section.impact > Impact::None && !section.is_unchecked())
     {

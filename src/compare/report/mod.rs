@@ -251,7 +251,7 @@ impl Section<'_> {
             }
             Impact::RollingRestart if comparison.interruption().is_some() => "Pods are replaced",
             Impact::Unknown if self.is_unchecked() => "Not checked",
-            impact => impact.title(),
+            impact => comparison.title_of(impact),
         }
     }
 

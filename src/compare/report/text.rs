@@ -91,7 +91,7 @@ impl TextWriter {
                 self.paint(FAINT, &line)
             ));
         }
-        if let Some(text) = comparison.interruption() {
+        for text in comparison.removal().into_iter().chain(comparison.interruption()) {
             self.line(&self.paint(BOLD, &text));
         }
     }

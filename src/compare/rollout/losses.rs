@@ -9,6 +9,7 @@ pub(super) const TITLE: &str = "Losses";
 pub(super) fn caption(title: &str, impact: Impact, has_losses: bool) -> &'static str {
     match impact {
         _ if title == TITLE => "The later steps take these things away",
+        Impact::Rebuild if title == super::platforms::NO_PROCEDURE => "No command can apply them",
         Impact::None if has_losses => "Applied without a restart",
         _ => impact.title(),
     }

@@ -310,6 +310,11 @@ fn select<'a, T>(all: impl IntoIterator<Item = &'a T>, test: impl Fn(&'a T) -> b
     all.into_iter().filter(|item| test(item)).collect()
 }
 
+/// Whether a rollout stops at the change.
+pub(super) fn is_impossible(change: &Change) -> bool {
+    Stage::of(change) == Some(Stage::Manual)
+}
+
 /// The changed object, or else the changed file.
 fn subject(change: &Change) -> String {
     change.object.as_ref().unwrap_or(&change.file).clone()

@@ -14,6 +14,7 @@ use crate::base::escape::shell_word;
 use crate::design::Line;
 use crate::versions::{kubernetes_patch, minor};
 
+pub(super) const NO_PROCEDURE: &str = "Changes without a known procedure";
 const NOT_EXECUTED: &str = "These commands of the platform have not been executed in a test.";
 
 pub(super) fn fields(change: &Change) -> &[Field] {
@@ -116,8 +117,7 @@ impl Rollout<'_> {
     pub(super) fn review(&self) -> Task {
         let manual = self.changes(&[Stage::Manual]);
         let risky = self.risky_changes();
-        let mut task =
-            Task::new("Changes without a known procedure", &[&manual[..], &risky].concat());
+        let mut task = Task::new(NO_PROCEDURE, &[&manual[..], &risky].concat());
 
         let text = "no command can apply these changes to the running cluster. Revert them, or \
             move to a new volume or cluster:";

@@ -10,6 +10,7 @@
 #   drain HOST...                Cordon and drain the nodes, also if they are down.
 #   detach HOST...               Cordon the nodes, and delete their pods that have a secondary network.
 #   release-gpus HOST...         Cordon the nodes, and delete their pods that have a GPU or a claim, except DaemonSets.
+#   no-functions NAMESPACE HOST...  Wait until the SR-IOV operator has removed the hosts' virtual functions and RDMA mode.
 #   blocks                       Wait until nv-ipam has given each node a block of the current size.
 #   fence HOST                   If the node is down and you confirm that it is off, release its pods and volumes.
 #   rebooted HOST...             Wait until the drained nodes have rebooted and are Ready.
@@ -728,6 +729,20 @@ stop_pods() {
 do_detach() { stop_pods attached_pods "$@"; }
 do_release_gpus() { stop_pods gpu_pods "$@"; }
 
+has_no_functions() {
+  state=$(k -n "$1" get sriovnetworknodestate "$2" --ignore-not-found \
+    -o 'jsonpath={.spec.interfaces}{.spec.system.rdmaMode}{.status.interfaces[*].numVfs}{.status.syncStatus}')
+  [ "${state:-Succeeded}" = Succeeded ] || not_yet "the SR-IOV operator has not reset $2"
+}
+
+do_no_functions() {
+  namespace=$1
+  shift
+  for host; do
+    await has_no_functions "$namespace" "$host"
+  done
+}
+
 # Prints the last 16 bits of an address.
 low_bits() {
   case $1 in
@@ -757,7 +772,8 @@ do_blocks() { await has_current_blocks; }
 # A node that still writes to a volume would damage it.
 do_fence() {
   ready=$(ready_nodes)
-  if among "$1" "$ready"; then
+  node=$(field "$1" '{.metadata.name}')
+  if [ -z "$node" ] || among "$1" "$ready"; then
     return
   fi
 

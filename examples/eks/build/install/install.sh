@@ -154,7 +154,11 @@ if step 'Install aws-efa-k8s-device-plugin'; then
 fi
 
 if step 'Install jobset'; then
-  helm upgrade --install jobset oci://registry.k8s.io/jobset/charts/jobset --version 0.12.0 --namespace jobset-system --values jobset/values.yaml --wait --timeout 20m
+  data=$(kubectl get secret jobset-webhook-server-cert --namespace jobset-system --ignore-not-found -o 'jsonpath={.data}')
+  options=$(helm upgrade --help)
+  case $options in *--force-conflicts*) force=yes ;; *) force='' ;; esac
+  helm upgrade --install jobset oci://registry.k8s.io/jobset/charts/jobset --version 0.12.0 --namespace jobset-system --values jobset/values.yaml --wait --timeout 20m ${force:+--force-conflicts}
+  [ -z "$data" ] || printf '{"data":%s}' "$data" | kubectl patch secret jobset-webhook-server-cert --namespace jobset-system --type merge --patch-file /dev/stdin
 fi
 
 if step 'Install kueue'; then

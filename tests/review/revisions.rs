@@ -1,0 +1,81 @@
+//! A Git revision behaves as its checkout does.
+
+use super::pull_requests::{COMMIT, run, sh};
+use crate::common::{StringMap, directory, example, write_files};
+
+const DESIGN: &str = include_str!("../data/year.aic");
+
+pub fn assert_same_as_revision(files: &StringMap) {
+    let project = directory(&[]);
+    write_files(project.path(), files);
+
+    let out = run(project.path(), &format!("{COMMIT}; aic diff 2>/dev/null"));
+    assert!(out.lines().all(|line| line == "no difference" || line.starts_with("== ")), "{out}");
+}
+
+#[test]
+fn a_committed_example_has_no_difference() {
+    for entry in std::fs::read_dir("examples").unwrap().map(Result::unwrap) {
+        if entry.path().is_dir() {
+            assert_same_as_revision(&example(entry.file_name().to_str().unwrap()));
+        }
+    }
+}
+
+fn with_values(setup: &str) -> tempfile::TempDir {
+    let design = format!("{DESIGN}\naddon longhorn {{ values_files = \"in/values.yaml\" }}");
+    let root = directory(&[
+        ("repository/site/cluster.aic", &design),
+        ("other/values.yaml", "longhornUI: {replicas: 1}"),
+    ]);
+    run(&root.path().join("repository"), &format!("git init -q -b main; {setup}; {COMMIT}"));
+    root
+}
+
+#[test]
+fn links_and_submodules_have_the_content_of_their_revision() {
+    let submodule = format!(
+        "(cd ../other; {COMMIT}); git -c protocol.file.allow=always \
+        submodule -q add \"$PWD/../other\" site/in"
+    );
+    for setup in [
+        "cp -r ../other common; ln -s ../common site/in",
+        "cp -r ../other common; ln -s \"$(pwd -P)/common\" site/in",
+        "cp -r ../other common; mkdir site/in; ln -s ../../common/values.yaml site/in",
+        &submodule,
+    ] {
+        let root = with_values(setup);
+        let site = root.path().join("repository/site");
+        assert_eq!(run(&site, "aic diff"), "no difference\n", "{setup}");
+
+        let out = run(&site, "echo 'longhornUI: {replicas: 3}' > in/values.yaml; aic diff");
+        assert!(out.contains("longhornUI.replicas"), "{setup}: {out}");
+    }
+}
+
+#[test]
+fn a_link_out_of_the_repository_is_refused_in_a_revision_too() {
+    let root = with_values("ln -s \"$(cd ../other; pwd)\" site/in");
+    let (passed, out) =
+        sh(&root.path().join("repository/site"), "aic diff HEAD HEAD --format json", &[]);
+    assert!(!passed && out.contains("outside the project"), "{out}");
+}
+
+#[test]
+fn a_committed_bundle_is_compared_instead_of_its_design() {
+    let built = DESIGN.replace("rdma : sriov", "rdma : sriov, os { kernel_args = \"quiet\" }");
+    let project = directory(&[("cluster.aic", &built), ("later", DESIGN)]);
+
+    let script = format!("aic build -q; mv later cluster.aic; {COMMIT}; aic build -q; aic review");
+    assert!(run(project.path(), &script).contains("Hosts are rebooted"));
+}
+
+#[test]
+fn no_lock_is_recovered_from_an_edited_bundle() {
+    let project = directory(&[("cluster.aic", DESIGN)]);
+    let script = "aic build -q; sed -i.old 3d build/network/addresses.csv; aic lock --from build";
+
+    let (passed, out) = sh(project.path(), script, &[]);
+    assert!(!passed && out.contains("addresses.csv was changed"), "{out}");
+    assert!(!project.path().join("cluster.lock").exists());
+}
