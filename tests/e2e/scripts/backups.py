@@ -15,12 +15,20 @@ from runner import EXAMPLES, build, sh
 SECRET = 'se/cr+et"key'
 ENDPOINT = "http://127.0.0.1:9000"
 TARGET = Path("/run/target")
+NFS = 'nfs { server = "192.168.1.5:/export", capacity = 1TB }'
 # The lab's kernel has no NFS client, so a bind mount stands for the export.
 PROGRAMS = {
     "mount": f'for last; do :; done; exec /usr/bin/mount --bind {TARGET} "$last"',
-    "kubectl": "case $* in *apply*) cat >lease ;; *) echo 0123abcd-0 ;; esac",
+    "kubectl": """case $* in *apply*) cat >lease ;; *lease*) cut -sd "'" -f2 lease ;; *) echo 0123abcd-0 ;; esac""",
     "snapshot": 'head -c "$SIZE" /dev/urandom >"$1/snapshot"; echo keys >"$1/keys.tar"',
 }
+
+
+def mock(name, text):
+    program = Path("bin", name)
+    program.write_text(f"#!/bin/sh\n{text}\n")
+    program.chmod(0o755)
+    return program
 
 
 def prepare(storage, size):
@@ -32,8 +40,7 @@ def prepare(storage, size):
 
     Path("bin").mkdir()
     for name, text in PROGRAMS.items():
-        Path("bin", name).write_text(f"#!/bin/sh\n{text}\n")
-        Path("bin", name).chmod(0o755)
+        mock(name, text)
 
     settings = Path("build/control-plane/backup.conf").read_text()
     Path("settings").write_text(f"{settings}PATH=$PWD/bin:$PATH kubectl=kubectl save=snapshot\n")
@@ -78,7 +85,7 @@ def loses_nothing(cause, *arguments, meanwhile=None, **variables):
 
 
 def file_system():
-    prepare('nfs { server = "192.168.1.5:/export", capacity = 1TB }', "3M")
+    prepare(NFS, "3M")
     run("save")
     name = run("save").split()[-1]
 
@@ -89,6 +96,64 @@ def file_system():
     assert stored.name == name and not (stored.stat().st_mode | stored.parent.stat().st_mode) & 0o077
     assert run("fetch", ".", str(TARGET)) == f"./{name}\n"
     restore_with_sudo(name)
+
+
+def wrong_clock():
+    prepare(NFS, "4M")
+    with Path("settings").open("a") as settings:
+        settings.write("keep=2\n")
+
+    clock = mock("date", 'exec /usr/bin/date -d "+10 years" "$@"')
+    run("save")
+    clock.unlink()
+    loses_nothing("in the future", "scheduled")
+
+    name = run("save").split()[-1]
+    assert run("scheduled") == ""
+
+    loses_nothing("in the future", "fetch", ".", str(TARGET))
+    assert run("fetch", ".", str(TARGET / "aic-backups" / name)) == f"./{name}\n"
+
+
+def kill_after_upload():
+    killer = mock("cmp", "kill -KILL $PPID")
+    process = start("save")
+    process.communicate(timeout=300)
+    killer.unlink()
+    assert process.returncode == -signal.SIGKILL
+
+
+def killed_run():
+    """The export has capacity for `keep` + 1 backups."""
+    prepare(NFS, "3M")
+    run("save")
+    kill_after_upload()
+    [upload] = TARGET.glob("*/*.part")
+    [work] = Path("/var/lib/aic").glob("backup.*")
+
+    run("save", SIZE="1K")
+    assert upload.exists() and work.exists(), "new files can belong to a running backup"
+
+    foreign = upload.with_name(upload.name.replace("lab-", "lab-2-"))
+    sh("touch", "-d", "-2 hours", upload, work, foreign)
+    assert run("scheduled") == "" and not work.exists()
+
+    run("save")
+    name = run("save").split()[-1]
+    assert {path.name for path in upload.parent.iterdir()} == {name, foreign.name}
+
+
+def line_endings():
+    prepare(NFS, "3M")
+    Path("crlf").write_bytes(Path("key").read_bytes().replace(b"\n", b"\r\n"))
+
+    for saved_with, read_with in [("key", "crlf"), ("crlf", "key")]:
+        name = run("save", AIC_BACKUP_KEY=saved_with).split()[-1]
+        assert run("fetch", ".", str(TARGET), AIC_BACKUP_KEY=read_with) == f"./{name}\n"
+
+        # Earlier releases decrypt with this command.
+        sh(*f"openssl enc -d -aes-256-cbc -pbkdf2 -iter 600000 -pass file:{saved_with} -in {name} -out plain".split())
+        sh("tar", "-tzf", "plain", "snapshot")
 
 
 def restore_with_sudo(name):
@@ -136,6 +201,22 @@ def interrupt_upload(process):
     os.killpg(process.pid, signal.SIGTERM)
 
 
+def abandoned_upload():
+    kill_after_upload()
+    sh("rm", "-r", *Path("/var/lib/aic").iterdir())
+    run("save")
+    assert ".part" in rclone("lsf", ":s3:backups")
+
+    # The server sets the time of an object, so a minute passes as a millisecond instead.
+    hurried = mock(
+        "rclone",
+        'for word; do shift; [ "$word" != 60m ] || word=60ms; set -- "$@" "$word"; done\nexec /usr/bin/rclone "$@"',
+    )
+    run("save")
+    hurried.unlink()
+    assert ".part" not in rclone("lsf", ":s3:backups")
+
+
 def bucket():
     prepare(f's3 {{ bucket = "backups", endpoint = "{ENDPOINT}" }}', "200M")
     secrets = {"MINIO_ROOT_USER": "lab", "MINIO_ROOT_PASSWORD": SECRET, "MINIO_UPDATE": "off"}
@@ -150,7 +231,7 @@ def bucket():
     rclone("copy", "older", ":s3:backups")
 
     multipart = {"SIZE": "16M", "RCLONE_S3_UPLOAD_CUTOFF": "5M", "RCLONE_S3_UPLOAD_CONCURRENCY": "1"}
-    run("save")
+    abandoned_upload()
     name = run("save", **multipart).split()[-1]
     assert run("list").split() == [name]
 
@@ -168,7 +249,7 @@ def bucket():
 
 def released_format():
     """The script of 0.4.0 has written this backup, with a compressed k3s snapshot."""
-    prepare('nfs { server = "192.168.1.5:/export", capacity = 1TB }', "1M")
+    prepare(NFS, "1M")
     sh("cp", EXAMPLES.parent / "tests/data/scripts-0.4.0/k3s.backup", "key", "build")
     machine = Machine()
     machine.install("build")
@@ -184,4 +265,11 @@ def released_format():
     assert (ROOT / "etc/rancher/k3s/token").read_text() == "the token\n"
 
 
-TESTS = {"backups-file-system": file_system, "backups-bucket": bucket, "backups-released-format": released_format}
+TESTS = {
+    "backups-file-system": file_system,
+    "backups-bucket": bucket,
+    "backups-released-format": released_format,
+    "backups-wrong-clock": wrong_clock,
+    "backups-killed-run": killed_run,
+    "backups-line-endings": line_endings,
+}

@@ -22,6 +22,10 @@ credentials=${AIC_BACKUP_CREDENTIALS:-/etc/aic/backup.credentials}
 directory=''
 # What this run has created and must remove.
 work='' mount_point='' is_mounted='' unverified=''
+# The time limit of aic-backup.service. Older temporary files belong to a run that was killed.
+abandoned_minutes=60
+# The clocks of two machines may differ by this much.
+skew_seconds=300
 
 fail() {
   echo "aic-backup: $*" >&2
@@ -41,6 +45,11 @@ clean_up() {
 }
 trap clean_up EXIT
 trap 'fail "interrupted by a signal"' HUP INT TERM
+
+# These directories contain the snapshot and the keys without encryption.
+delete_abandoned_work() {
+  find /var/lib/aic/ -maxdepth 1 -type d -name 'backup.??????' -mmin +$abandoned_minutes -exec rm -rf {} +
+}
 
 # shellcheck disable=SC2086 # The command has options.
 k() { $kubectl --request-timeout=30s --namespace kube-system "$@"; }
@@ -115,6 +124,17 @@ delete() {
   fi
 }
 
+# A newer upload can belong to another host that is still saving.
+delete_abandoned_uploads() {
+  pattern="$cluster-????????T??????Z-????????.backup.*.part"
+  if [ -n "$directory" ]; then
+    find "$directory/" -maxdepth 1 -name "$pattern" -mmin +$abandoned_minutes -exec rm -f {} +
+  else
+    s3 delete --max-depth 1 --include "$pattern" --use-server-modtime --min-age ${abandoned_minutes}m "$remote" ||
+      fail "cannot delete unfinished uploads from $bucket"
+  fi
+}
+
 # store FILE NAME: a backup gets its name only if the storage returns the same bytes.
 store() {
   # Two hosts can save in the same second.
@@ -143,7 +163,8 @@ store() {
 
 # Archives
 
-cipher() { openssl enc -aes-256-cbc -pbkdf2 -iter 600000 -pass "file:$key" "$@"; }
+# Reads the key from standard input.
+cipher() { openssl enc -aes-256-cbc -pbkdf2 -iter 600000 -pass stdin "$@"; }
 
 require_key() {
   secret=$(head -n 1 "$key") || fail "cannot read the key in $key"
@@ -161,15 +182,24 @@ create_archive() {
   [ ! -e "$work/data/snapshot.zip" ] || snapshot=snapshot.zip
   tar -C "$work/data" -czf "$work/archive" about keys.tar $snapshot
   rm -r "$work/data"
-  cipher -in "$work/archive" -out "$1"
+  cipher -in "$work/archive" -out "$1" <"$key"
 }
 
-# unpack FILE: verifies a backup, and extracts it to $work/data. The checksum of gzip finds a wrong
-# key, damage and truncation.
+# decrypt FILE: the checksum of gzip finds a wrong key, damage and truncation.
+decrypt() {
+  cipher -d -in "$1" -out "$work/archive" || return
+  gzip -t <"$work/archive"
+}
+
+# OpenSSL takes a carriage return as part of the key, and an editor can add or remove it.
+key_with_other_line_ending() { awk 'NR == 1 { if (!sub(/\r$/, "")) $0 = $0 "\r"; print }' "$key"; }
+
+# unpack FILE: verifies a backup, and extracts it to $work/data.
 unpack() {
-  problem="cannot decrypt $1 with $key; the key is wrong, or the file is damaged"
-  cipher -d -in "$1" -out "$work/archive" || fail "$problem"
-  gzip -t <"$work/archive" || fail "$problem"
+  if ! errors=$(decrypt "$1" 2>&1 <"$key"); then
+    key_with_other_line_ending | decrypt "$1" 2>/dev/null ||
+      fail "cannot decrypt $1 with $key; the key is wrong, or the file is damaged: $errors"
+  fi
 
   mkdir "$work/data"
   tar -C "$work/data" -xzf "$work/archive"
@@ -214,9 +244,11 @@ delete_oldest() {
 }
 
 do_save() {
+  delete_abandoned_work
   require_key
   open_storage
   old=$(names)
+  delete_abandoned_uploads
 
   id=$(k get namespace kube-system -o 'jsonpath={.metadata.uid}')
   id=${id%%-*}
@@ -237,12 +269,30 @@ do_save() {
 }
 
 do_scheduled() {
-  last=$(k get lease aic-backup --ignore-not-found -o 'jsonpath={.spec.renewTime}')
-  last=$(date -d "${last:-1970-01-01}" +%s)
+  # Other hosts may save all later backups.
+  delete_abandoned_work
+
+  renewed=$(k get lease aic-backup --ignore-not-found -o 'jsonpath={.spec.renewTime}')
+  last=$(date -d "${renewed:-1970-01-01}" +%s)
   now=$(date +%s)
+
+  # If hosts with different clocks saved in turns, they would soon replace all older backups.
+  [ "$last" -le $((now + skew_seconds)) ] ||
+    fail "the last backup is dated $renewed, in the future; correct the hosts' clocks, then run: aic-backup save"
 
   # The timer runs every five minutes.
   [ $((now - last + 150)) -lt "$every" ] || do_save
+}
+
+# A backup that was saved with a wrong clock sorts last, but need not be the newest.
+require_past_date() {
+  now=$(date +%s)
+  latest=$(date -u -d "@$((now + skew_seconds))" +%Y%m%d%H%M%S)
+  stamp=${name%Z-*}
+  stamp=${stamp##*-}
+
+  [ "${stamp%T*}${stamp#*T}" -le "$latest" ] ||
+    fail "$name is dated in the future; set aic_backup to one of these: $found"
 }
 
 # choose_backup [NAME]: sets $name to that backup, or to the newest.
@@ -257,6 +307,7 @@ choose_backup() {
     fi
   done
   [ -z "$1" ] || fail "no backup is named $1; these exist: $found"
+  require_past_date
 }
 
 do_fetch() {
