@@ -24,7 +24,7 @@ def inject_all(scenarios):
     injected, mistakes = 0, []
     for scenario in scenarios:
         trial = Trial(machine, scenario)
-        if trial.reference.code or scenario.check and not trial.is_done():
+        if not trial.works_without_fault():
             mistakes.append(f"{scenario.command}: does not work without a fault: {trial.reference.output[-300:]}")
             continue
 
@@ -89,7 +89,7 @@ TESTS = {
     "faults-rancher": faults("workstations", s.RANCHER),
     "faults-backup": faults("lustre", s.BACKUP),
     "faults-operate": faults("starter", s.OPERATE),
-    "faults-queues": faults("training", s.QUEUES, ('"1.36"', '"1.36", login {}')),
+    "faults-queues": faults("training", s.QUEUES, ("kubernetes ", "login {}, kubernetes ")),
     "faults-cluster": faults("training", s.CLUSTER),
     "faults-gitops": faults("starter", [s.INSTALL], ("kubernetes ", "gitops = flux, kubernetes ")),
     "faults-acceptance": faults("training", s.ACCEPTANCE),

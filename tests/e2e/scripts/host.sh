@@ -102,6 +102,15 @@ rclone() {
   esac
 }
 
+helm() {
+  case $* in
+    list*--filter*prometheus*) ! grep -q 'upgrade.* kube-prometheus-stack ' /world/effects || echo kube-prometheus-stack ;;
+    list*) ! is release || echo cilium kube-system 1 deployed ;;
+    status*) is release ;;
+    *) mark release && effect && echo text ;;
+  esac
+}
+
 # Only `sleep` moves the clock. It also ends a process that the script has signalled.
 clock() {
   read -r now </log/clock
@@ -131,7 +140,7 @@ mktemp() {
 
 # shellcheck source=/dev/null
 case $program in
-  systemctl | curl | kubeadm | k3s | openssl | rclone | mktemp) "$program" "$@" ;;
+  systemctl | curl | kubeadm | k3s | openssl | rclone | helm | mktemp) "$program" "$@" ;;
   lsblk | wipefs | blkid | mkfs.* | pvs | vg* | lvs | lvcreate | blockdev | udevadm) . /mocks/disks.sh ;;
   mount | umount | mountpoint | findmnt | ctr) mounts "$@" ;;
   date | sleep) clock "$@" ;;
@@ -156,6 +165,5 @@ case $program in
   getent) echo 192.0.2.2 ;;
   lspci) if [ "$1" = -Dn ]; then echo '0000:01:00.0 0604: 1000:c030'; else echo 'Access Control Services'; fi ;;
   setpci) case $last in *=*) effect ;; *) echo 0000 ;; esac ;;
-  helm) case $1 in list) ! is release || echo cilium kube-system 1 deployed ;; status) is release ;; *) mark release && effect && echo text ;; esac ;;
   *) effect ;;
 esac

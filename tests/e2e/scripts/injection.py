@@ -13,8 +13,10 @@ class Scenario:
     setup: str = ""
     # If this command succeeds, the playbook takes the work as done.
     check: str = ""
-    # A shell condition that must hold after every failure.
+    # A shell condition that must hold after every run, even a failed one.
     invariant: str = ""
+    # A shell condition that must hold after a run without a fault.
+    result: str = ""
     # Patterns of calls whose failure does not fail the script, each with the reason.
     optional: dict = field(default_factory=dict)
     # A pattern of files that a failed run may remove, because it has a copy of them.
@@ -56,6 +58,15 @@ class Trial:
     def is_done(self):
         return bool(self.scenario.check) and self.machine.run(self.scenario.check).code == 0
 
+    def holds(self, condition):
+        return not condition or self.machine.run(condition, PATH="/usr/bin").code == 0
+
+    def works_without_fault(self):
+        scenario = self.scenario
+        if self.reference.code or scenario.check and not self.is_done():
+            return False
+        return self.holds(scenario.invariant) and self.holds(scenario.result)
+
     def inject(self, call, occurrence):
         """Returns the script's mistake, if any."""
         self.machine.reset()
@@ -83,7 +94,7 @@ class Trial:
         lost = [name for name in lost if not re.search(f"^/world/active-|{scenario.replaced}", name)]
         if lost:
             return f"deleted {lost}"
-        if scenario.invariant and machine.run(scenario.invariant, PATH="/usr/bin").code:
+        if not self.holds(scenario.invariant):
             return "broke the invariant"
 
         if not self.is_done():

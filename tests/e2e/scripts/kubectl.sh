@@ -80,6 +80,12 @@ case $call in
   *'get pod driver-c'*) echo True ;;
   *'delete pod driver-c'*) mark new-driver ;;
   *query-gpu*) driver ;;
+  *'get pods'*resourceClaims*)
+    printf 'pod team/%s\n' 'plain owner=Job {"cpu":"1"}' 'monitor owner=DaemonSet {"nvidia.com/gpu":"1"}'
+    is gone-plugin || echo 'pod team/plugin owner=Job {"nvidia.com/gpu":"1"}'
+    is gone-claim || echo 'pod team/claim owner=Job [{"resourceClaimTemplateName":"gpu"}]' ;;
+  *'delete pod plugin '*) mark gone-plugin ;;
+  *'delete pod claim '*) mark gone-claim ;;
   *'get pods'*AIC_CHECKPOINT_DIR*) echo 'c team job /saved' ;;
   *'get pod job'*) echo Running ;;
   *'exec job'*) if [ -e /log/listed ]; then echo new; else put /log/listed && echo old; fi ;;
@@ -87,6 +93,7 @@ case $call in
   # Rails
   *'get pods'*io/networks*) echo 'pod team/plain' && { is detached || echo 'pod team/ranks default/rail0'; } ;;
   *'delete pod ranks '*) mark detached ;;
+  *'get sriovnetworknodestate c'*) if [ -e /log/asked ]; then echo Succeeded; else put /log/asked && echo 8InProgress; fi ;;
   *'get ippools.'*) echo 'rail0 31 172.16.0.1 172.16.0.32 / 172.16.0.31 172.16.0.62' ;;
 
   # Ceph and Longhorn
@@ -134,6 +141,8 @@ case $call in
   *'get daemonsets -o name') echo daemonset/test ;;
   *'--selector aic-acceptance'*) printf '%s\n' 'a pod-a 192.0.2.1 gpus' 'b pod-b 192.0.2.2 gpus' ;;
   *' exec '*infiniband_verbs*) echo mlx5_0 ;;
+  *'get secret jobset'*) say_if certificate '{"tls.crt":"data"}' ;;
+  *'patch secret jobset'*) call="$call $(cat)" && effect ;;
   *'get configmap coredns'*) echo coredns ;;
 
   *' get '*) echo "the mock does not know: $call" >&2 && exit 1 ;;

@@ -159,6 +159,7 @@ def operate(arguments, setup="", **settings):
     )
 
 
+NO_TAINT = "! grep taint /world/effects"
 OPERATE = [
     operate("etcd c"),
     operate("etcd c", "mark k3s"),
@@ -166,9 +167,17 @@ OPERATE = [
     operate("checkpoints 90 c"),
     operate("drain c"),
     operate("detach c"),
-    operate("release-gpus c"),
+    operate(
+        "release-gpus c",
+        invariant="! grep 'delete pod' /world/effects",
+        result="ls /world/gone-plugin /world/gone-claim",
+    ),
+    operate("no-functions network c"),
     operate("blocks"),
-    operate("fence c", "mark down-c"),
+    operate("fence c", "mark down-c", result="grep taint /world/effects"),
+    # A node that is Ready or already deleted gets no taint.
+    operate("fence c", invariant=NO_TAINT),
+    operate("fence c", "mark deleted-c", invariant=NO_TAINT),
     operate("rebooted c", "mark drained"),
     operate("uncordon c", "mark drained cordoned fenced"),
     operate("driver"),
@@ -201,7 +210,12 @@ QUEUES = [
 # ready.sh changes nothing, and needs a real cluster.
 INSTALL = Scenario("/bin/sh /bundle/install/install.sh --yes --gpu-test", "put /bundle/install/ready.sh true")
 CLUSTER = [
-    INSTALL,
+    # The first installation also makes the upgrade that restarts Grafana.
+    Scenario(
+        INSTALL.command, INSTALL.setup, result="[ $(grep -c 'upgrade.* kube-prometheus-stack ' /world/effects) = 2 ]"
+    ),
+    # A second installation restores the certificate of JobSet.
+    Scenario(INSTALL.command, INSTALL.setup + "; mark release certificate", result="grep tls.crt /world/effects"),
     Scenario("/bundle/kubernetes/nodes/apply.sh"),
     Scenario("/bin/sh /bundle/users/login.sh team ann", "put /bundle/users/login.txt 'queue:team team'"),
 ]
