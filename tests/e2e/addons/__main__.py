@@ -1,10 +1,19 @@
-"""Runs the add-ons for alerts and autoscaling with the bundle's configuration."""
+"""Runs the add-ons for alerts, autoscaling, the pod network and certificates with the bundle's configuration."""
 
+import acme
+import calico
 import notifications
 import replicas
+import scaling
 
 from runner import main
 
-GROUPS = {"alerts": notifications.TESTS, "replicas": replicas.TESTS}
+GROUPS = {
+    "alerts": notifications.TESTS,
+    "replicas": replicas.TESTS,
+    "scaling": scaling.TESTS,
+    "calico": calico.TESTS,
+    "acme": acme.TESTS,
+}
 
 main({f"{group}-{name}": test for group, tests in GROUPS.items() for name, test in tests.items()})

@@ -2,6 +2,8 @@
 
 import subprocess
 import tempfile
+import threading
+import time
 from pathlib import Path
 
 from namespaces import wait
@@ -10,6 +12,7 @@ from runner import sh
 STATE = Path("/var/tmp")
 
 processes = {}
+loops = {}
 
 
 def start(name, *command):
@@ -17,16 +20,32 @@ def start(name, *command):
         processes[name] = subprocess.Popen(command, cwd=STATE, stdout=output, stderr=output)
 
 
+def repeat(step):
+    """Calls a function again and again in the background."""
+
+    def loop():
+        while True:
+            step()
+            time.sleep(2)
+
+    loops[step.__name__] = threading.Thread(target=loop, daemon=True)
+    loops[step.__name__].start()
+
+
 def log(name):
     return STATE / f"{name}.log"
 
 
 def eventually(condition, seconds=120):
-    """Like `wait`, but fails at once if a program has exited."""
+    """Like `wait`, but fails at once if a program or a loop has ended."""
 
     def checked():
         for name, process in processes.items():
             assert process.poll() is None, f"{name} exited: {log(name).read_text()[-2000:]}"
+        for name, loop in loops.items():
+            assert loop.is_alive(), f"the loop {name} failed"
+
+        time.sleep(1)
         return condition()
 
     return wait(checked, seconds)

@@ -1,54 +1,105 @@
 """Installs and changes a bundle on the loopback control plane, with the bundle's own commands."""
 
+import json
 import os
 import re
 import shutil
-import threading
+import subprocess
 import time
 from pathlib import Path
 
 import api
+import certificates
+import containers
 import daemons
+import gpu_operator
+import kubelet
 import nodes
-from daemons import STATE
+import pod_network
+from daemons import STATE, eventually
 
 from cluster import control_plane
 from devices import records
-from runner import aic, objects, sh
+from runner import aic, objects
 
 CHARTS = STATE / "charts"
+STACK = "kube-prometheus-stack"
 POD_MONITOR = api.new("monitoring.coreos.com/v1", "PodMonitor", "any", "any")
+# The API group of the bundle's objects that a real chart defines.
+GROUPS = {STACK: "monitoring.coreos.com", "keda": "keda.sh", "cert-manager": "cert-manager.io"}
+# The operator must write its configuration for Debian's programs.
+STACK_VALUES = {
+    "prometheus": {"prometheusSpec": {"version": "v2.53.3"}},
+    "alertmanager": {"alertmanagerSpec": {"version": "v0.28.1"}},
+}
 
 
-def start():
-    """Starts a cluster for the bundle in `build`. CRDs without a schema replace those of the charts."""
-    control_plane.start()
+def start(*charts):
+    """Starts a cluster for the bundle in `build`. All other charts are empty, and their CRDs have no schema."""
+    pod_network.start()
+    start_control_plane()
     for host in records.hosts(Path("build")):
         nodes.join_host(host)
-    control_plane.define_kinds([POD_MONITOR, *objects("build/kubernetes")])
 
-    for stand_in in (nodes.run_pods, report_gpu_operator_ready):
-        threading.Thread(target=stand_in, daemon=True).start()
-    use_local_charts()
+    real = ("gateway.networking.k8s.io", *(GROUPS[chart] for chart in charts if chart in GROUPS))
+    wanted = [POD_MONITOR, *objects("build/kubernetes")]
+    control_plane.define_kinds([item for item in wanted if not item["apiVersion"].startswith(real)])
+    use_local_charts(charts)
+
+    containers.AUTHORITIES.mkdir()
+    kubelet.stand_ins["jkroepke/kube-webhook-certgen"] = certificates.run_certgen
+    daemons.repeat(kubelet.synchronize)
+    gpu_operator.start(is_monitored=STACK in charts)
 
 
-def report_gpu_operator_ready():
-    while not (policies := api.items("nvidia.com/v1", "ClusterPolicy")):
-        time.sleep(1)
-    api.merge(policies[0], {"status": {"state": "ready"}})
+def start_control_plane():
+    """Pods can reach this API server, and it forwards requests to the providers of metrics."""
+    proxy = certificates.self_signed("front-proxy")
+    options = [
+        f"--bind-address=0.0.0.0 --requestheader-client-ca-file={proxy.certificate}",
+        f"--proxy-client-cert-file={proxy.certificate} --proxy-client-key-file={proxy.key}",
+        "--requestheader-username-headers=X-Remote-User --requestheader-group-headers=X-Remote-Group",
+        "--requestheader-extra-headers-prefix=X-Remote-Extra-",
+        f"--client-ca-file={certificates.self_signed('clients').certificate}",
+    ]
+    control_plane.start(" ".join(options), "--root-ca-file=apiserver.crt --use-service-account-credentials")
 
 
-def use_local_charts():
+def use_local_charts(charts):
     daemons.write(CHARTS / "empty/Chart.yaml", "apiVersion: v2\nname: empty\nversion: 0.0.0\n")
+    daemons.write(CHARTS / f"{STACK}.yaml", json.dumps(STACK_VALUES))
+    for chart in charts:
+        shutil.copytree(containers.SUPPLIED / "charts" / chart, CHARTS / chart)
 
     (STATE / "bin").mkdir()
     (STATE / "bin/helm").symlink_to(Path(__file__).with_name("helm.sh"))
     os.environ.update(REAL_HELM=shutil.which("helm"), PATH=f"{STATE}/bin:{os.environ['PATH']}")
 
 
+def run(commands):
+    """Runs shell commands in the bundle. They have their own time limits."""
+    if "VERBOSE" in os.environ:
+        print(f"  {time.strftime('%T')} {commands.strip()}", flush=True)
+
+    log = daemons.log("commands")
+    with log.open("w") as output:
+        result = subprocess.run(["sh", "-ec", commands], cwd="build", stdout=output, stderr=output, check=False)
+    assert result.returncode == 0, f"{commands}: {log.read_text()[-4000:]}"
+
+
 def install():
     aic("build")
-    sh("sh", "install/install.sh", "--yes", cwd="build")
+    run("sh install/install.sh --yes")
+
+
+def install_again():
+    """The same bundle installs a second time, and replaces no pod."""
+    before = pods()
+    assert before
+    install()
+
+    # An operator needs some time to react.
+    assert not eventually(lambda: pods() != before, 15), f"the pods changed: {pods() ^ before}"
 
 
 def roll_out():
@@ -58,11 +109,12 @@ def roll_out():
 
     aic("build")
     for commands, check in blocks:
-        sh("sh", "-ec", commands or check, cwd="build")
+        run(commands or check)
 
 
-def pods(name):
-    """The UIDs of a workload's running pods."""
-    found = api.call("GET", f"/api/v1/pods?labelSelector=app.kubernetes.io/name={name}")["items"]
-    running = (pod for pod in found if pod["status"]["phase"] == "Running")
-    return {pod["metadata"]["uid"] for pod in running if "deletionTimestamp" not in pod["metadata"]}
+def pods(name=None):
+    """The names and UIDs of the running pods of a workload, or of all running pods."""
+    selector = f"app.kubernetes.io/name={name}" if name else ""
+    found = api.call("GET", f"/api/v1/pods?labelSelector={selector}")["items"]
+    running = (pod["metadata"] for pod in found if pod["status"]["phase"] == "Running")
+    return {(pod["name"], pod["uid"]) for pod in running if "deletionTimestamp" not in pod}

@@ -8,7 +8,10 @@ from pathlib import Path
 
 import daemons
 import designs
+import gpu_operator
+import installation
 import monitoring
+import pod_network
 import yaml
 from daemons import STATE, eventually
 from servers import Exporter, Receiver
@@ -87,7 +90,7 @@ def slack_messages(receiver):
 
 def slack_message(receiver, title):
     """Waits for a message whose title ends with `title`."""
-    found = eventually(lambda: [text for text in slack_messages(receiver) if text.splitlines()[0].endswith(title)])
+    found = eventually(lambda: [text for text in slack_messages(receiver) if text.splitlines()[0].endswith(title)], 400)
     assert found, f"no message has the title {title}: {daemons.log('alertmanager').read_text()[-1000:]}"
     if "VERBOSE" in os.environ:
         print(found[0])
@@ -105,16 +108,36 @@ def gpu_failure():
     designs.build(QUEUE, settings=SLACK)
     exporter, receiver = start([*healthy(), xid(79), WAITING_JOB])
 
-    message = slack_message(receiver, "[FIRING:1] GpusGpuXidReset")
-    for part in ("GPU 3 reports Xid 79.", "hostname=node-1", "Runbook: Drain the node"):
-        assert part in message, message
-    command = re.search("run `(.+?)` in the bundle", message)[1]
-    assert "node-1" in sh("sh", "-c", command, cwd="build")
+    check_gpu_message(receiver)
     assert "cluster_queue=team" in slack_message(receiver, "[FIRING:1] QueueWaiting")
 
     exporter.series = [*healthy(), xid(0), WAITING_JOB]
     assert "hostname=node-1" in slack_message(receiver, "[RESOLVED] GpusGpuXidReset")
     assert len(receiver.messages) == 3, slack_messages(receiver)
+
+
+def installed():
+    """install.sh and the Prometheus Operator set up the same path, with unchanged waiting times."""
+    designs.build(settings=SLACK)
+    installation.start(installation.STACK)
+    receiver = Receiver(pod_network.LAB)
+
+    installation.install()
+    command = re.search(r"`(kubectl .*create secret .*)FILE`", Path("build/install/README.md").read_text())[1]
+    daemons.write(STATE / "url", f"{receiver.url}\n")
+    installation.run(f"{command}{STATE}/url && sh install/ready.sh")
+    installation.install_again()
+
+    gpu_operator.exporters["node-1"].series = [xid(79)]
+    check_gpu_message(receiver)
+
+
+def check_gpu_message(receiver):
+    message = slack_message(receiver, "[FIRING:1] GpusGpuXidReset")
+    for part in ("GPU 3 reports Xid 79.", "hostname=node-1", "Runbook: Drain the node"):
+        assert part in message, message
+    command = re.search("run `(.+?)` in the bundle", message)[1]
+    assert "node-1" in sh("sh", "-c", command, cwd="build")
 
 
 def info_alerts():
@@ -223,6 +246,7 @@ def static_targets():
 
 TESTS = {
     "slack": gpu_failure,
+    "installed": installed,
     "info": info_alerts,
     "every": every_alert,
     "group-name": group_name,

@@ -1,4 +1,4 @@
-"""Stand-ins on loopback for the exporters and for the receiver of notifications."""
+"""Stand-ins for the exporters and for the receiver of notifications."""
 
 import http.server
 import json
@@ -31,7 +31,7 @@ def sample(metric, labels, value):
 class Exporter:
     """Serves `series`, a list of metric, labels and value. A value can be a function."""
 
-    def __init__(self, series):
+    def __init__(self, series, address="127.0.0.1", port=0):
         self.series = series
         exporter = self
 
@@ -39,7 +39,7 @@ class Exporter:
             def do_GET(self):
                 self.reply("".join(exporter.samples()))
 
-        self.address = serve(Metrics)
+        self.address = serve(Metrics, address, port)
 
     def samples(self):
         for metric, labels, value in self.series:
@@ -49,7 +49,7 @@ class Exporter:
 class Receiver:
     """Records the JSON body of each request. Slack's incoming webhooks also answer `ok`."""
 
-    def __init__(self):
+    def __init__(self, address="127.0.0.1"):
         self.messages = messages = []
 
         class Hook(Handler):
@@ -57,4 +57,4 @@ class Receiver:
                 messages.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
                 self.reply("ok")
 
-        self.url = f"http://{serve(Hook)}/hook"
+        self.url = f"http://{serve(Hook, address)}/hook"

@@ -7,5 +7,5 @@ set -eu
 
 rm -rf "$1"
 unshare --mount --pid --fork --mount-proc mmdebstrap --quiet --variant=extract \
-  --include=prometheus,promtool,prometheus-alertmanager,pebble trixie "$1"
+  --include=base-files,prometheus,promtool,prometheus-alertmanager,pebble trixie "$1"
 touch "$1/complete"

@@ -1,0 +1,89 @@
+"""Stands in for all kubelets. It runs the pods of `containers.PROGRAMS`, and reports the other pods as ready."""
+
+import threading
+import time
+
+import api
+import containers
+import daemons
+import pod_network
+
+# The function that replaces a pod's program, by image.
+stand_ins = {}
+workers = {}
+
+
+class Worker(threading.Thread):
+    """Runs one pod until it is deleted."""
+
+    def __init__(self, pod):
+        super().__init__(daemon=True)
+        self.pod = pod
+        self.deleted = threading.Event()
+
+    def report(self, phase, is_ready=False):
+        now = time.strftime("%FT%TZ", time.gmtime())
+        ready = {"type": "Ready", "status": str(is_ready), "lastTransitionTime": now}
+        status = {"phase": phase, "podIP": self.pod["status"]["podIP"], "conditions": [ready]}
+        api.merge(self.pod, {"status": status}, "/status")
+
+    def run(self):
+        image = containers.image(self.pod["spec"]["containers"][0])
+        if image not in containers.PROGRAMS:
+            self.simulate(image)
+            return
+
+        self.pod["status"]["podIP"] = pod_network.add_namespace()
+        self.report("Pending")
+        while not self.deleted.is_set():
+            if containers.update_volumes(self.pod) and self.initialize():
+                self.execute()
+            self.deleted.wait(5)
+
+    def simulate(self, image):
+        self.pod["status"]["podIP"] = next(pod_network.LOCAL)
+        if image in stand_ins:
+            stand_ins[image](self.pod)
+
+        is_service = self.pod["spec"]["restartPolicy"] == "Always"
+        self.report("Running" if is_service else "Succeeded", is_service)
+
+    def launch(self, container):
+        return containers.start(self.pod, container, daemons.log(self.pod["metadata"]["name"]))
+
+    def initialize(self):
+        return all(self.launch(container).wait() == 0 for container in self.pod["spec"].get("initContainers", []))
+
+    def execute(self):
+        """Returns when a container exits or the pod is deleted."""
+        specs = self.pod["spec"]["containers"]
+        processes = [self.launch(container) for container in specs]
+
+        is_ready = False
+        while not self.deleted.wait(10 if is_ready else 3) and all(each.poll() is None for each in processes):
+            containers.update_volumes(self.pod)
+            if not is_ready and all(containers.passes_probe(self.pod, container) for container in specs):
+                is_ready = True
+                self.report("Running", is_ready)
+
+        for process in processes:
+            process.kill()
+            process.wait()
+        if not self.deleted.is_set():
+            self.report("Running")
+
+
+def synchronize():
+    bound = {pod["metadata"]["uid"]: pod for pod in api.items("v1", "Pod") if "nodeName" in pod["spec"]}
+    pod_network.synchronize(bound.values())
+    for uid in workers.keys() - bound.keys():
+        workers.pop(uid).deleted.set()
+
+    for uid, pod in bound.items():
+        if uid not in workers:
+            workers[uid] = Worker(pod)
+            workers[uid].start()
+        if "deletionTimestamp" in pod["metadata"]:
+            workers[uid].deleted.set()
+            if not workers[uid].is_alive():
+                api.delete(pod)

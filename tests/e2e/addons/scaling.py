@@ -1,0 +1,203 @@
+"""Follows a server's metric through the Prometheus Operator, Prometheus and a provider to the number of pods."""
+
+import collections
+import functools
+
+import api
+import daemons
+import designs
+import gpu_operator
+import installation
+import kubelet
+import pod_network
+import replicas
+from daemons import eventually
+from installation import STACK, pods
+from replicas import HPA
+from servers import Exporter
+
+RUNNING, WAITING = "vllm:num_requests_running", "vllm:num_requests_waiting"
+PENDING, GPU = "nv_inference_pending_request_count", "DCGM_FI_DEV_GPU_UTIL"
+# The load of one pod. Every target is 10.
+IDLE, BUSY = 1, 40
+PROVIDERS = {"hpa": "prometheus-adapter", "keda": "keda"}
+
+IMAGE = 'image = "registry.example.com/serve:1"'
+SIZE = "gpus = 1, cpu = 2, memory = 8GiB"
+HTTP = "port http { number = 8000 }"
+LIMITS = "min = 1, max = 2, target = 10"
+SERVERS = f"""
+workload plain : inference {{ {IMAGE}, {SIZE}, {HTTP}, autoscale {{ {LIMITS}, metric = requests }} }}
+workload portless : inference {{ {IMAGE}, {SIZE}, autoscale {{ {LIMITS}, metric = requests }} }}
+workload hot : inference {{ {IMAGE}, {SIZE}, {HTTP}, autoscale {{ {LIMITS}, metric = gpu_utilisation }} }}
+workload split : inference {{
+  {IMAGE}, {HTTP}
+  role prefill {{ {SIZE} }}
+  role decode {{ {SIZE} }}
+  autoscale {{ role = decode, {LIMITS}, metric = requests }}
+}}
+workload both : inference {{
+  {IMAGE}, {SIZE}, {HTTP}
+  autoscale {{ {LIMITS}, metric = requests }}
+  autoscale {{ {LIMITS}, metric = queue_depth }}
+}}
+workload triton : inference {{
+  {IMAGE}, {SIZE}, {HTTP}
+  port metrics {{ number = 8002 }}
+  autoscale {{ {LIMITS}, metric = queue_depth }}
+}}"""
+# The series that scales each Deployment.
+SIGNALS = {
+    "plain": RUNNING,
+    "portless": RUNNING,
+    "hot": GPU,
+    "split-decode": RUNNING,
+    "both": WAITING,
+    "triton": PENDING,
+}
+
+# The series that each pod of a Deployment exports.
+series = collections.defaultdict(list)
+
+
+def deployment_of(pod):
+    return pod["metadata"]["name"].rsplit("-", 2)[0]
+
+
+def run_server(pod):
+    """As in a real server, the port does not depend on the ports that the pod declares."""
+    name = deployment_of(pod)
+    Exporter(series[name], pod["status"]["podIP"], 8002 if name == "triton" else 8000)
+
+
+def export_gpu_load():
+    """The DCGM exporter labels a GPU with the pod that uses it."""
+    samples = [(pod, value) for pod, _ in pods("hot") for _, _, value in series["hot"]]
+    gpu_operator.exporters["node-0"].series = [(GPU, {"namespace": "hot", "pod": pod}, value) for pod, value in samples]
+
+
+def set_load(name, values):
+    series[name][:] = [(metric, {}, value) for metric, value in values.items()]
+
+
+def set_all_loads(value):
+    for name, metric in SIGNALS.items():
+        set_load(name, {metric: value})
+    set_load("both", {WAITING: value, RUNNING: IDLE})
+
+
+def short_delays(controller):
+    """A patch that lets a server shrink after 10 seconds instead of 10 minutes."""
+    behavior = """behavior { scaleDown {
+      stabilizationWindowSeconds = 10, policies = [{ type = "Pods", value = 1, periodSeconds = 10 }]
+    } }"""
+    if controller == "hpa":
+        return f'patch fast {{ target = "HorizontalPodAutoscaler/*", merge {{ spec {{ {behavior} }} }} }}'
+
+    spec = f"advanced {{ horizontalPodAutoscalerConfig {{ {behavior} }} }}"
+    return f'patch fast {{ target = "ScaledObject/*", merge {{ spec {{ {spec} }} }} }}'
+
+
+def activity():
+    """Why each Deployment's HPA can or cannot scale. KEDA creates an HPA too."""
+    found = api.items(*HPA)
+    return {
+        item["spec"]["scaleTargetRef"]["name"]: api.condition(item, "ScalingActive").get("reason") for item in found
+    }
+
+
+def sizes():
+    found = (item for item in api.items("apps/v1", "Deployment") if item["metadata"]["name"] in SIGNALS)
+    return {item["metadata"]["name"]: item["status"].get("readyReplicas") for item in found}
+
+
+def for_all(value):
+    return dict.fromkeys(SIGNALS, value)
+
+
+def reaches(observe, expected):
+    assert eventually(lambda: observe() == expected, 600), f"{observe()} is not {expected}; HPAs: {activity()}"
+
+
+def start(*providers):
+    kubelet.stand_ins["registry.example.com/serve"] = run_server
+    installation.start(STACK, *providers)
+    installation.install()
+
+
+def up_and_down(controller):
+    pod_network.domain = "k8s.example.com"
+    settings = f'domain = "{pod_network.domain}", autoscaling {{ controller = {controller} }}'
+    designs.build(SERVERS, short_delays(controller), settings=settings)
+    start(PROVIDERS[controller])
+    daemons.repeat(export_gpu_load)
+
+    # The load of the prefill role must not scale the decode role.
+    set_load("split-prefill", {RUNNING: BUSY})
+    set_all_loads(IDLE)
+    reaches(activity, for_all("ValidMetricFound"))
+    assert sizes() == for_all(1), sizes()
+
+    set_all_loads(BUSY)
+    reaches(sizes, for_all(2))
+    installation.install_again()
+    lose_metrics(controller)
+
+    set_all_loads(IDLE)
+    reaches(sizes, for_all(1))
+
+    set_load("both", {WAITING: IDLE, RUNNING: BUSY})
+    reaches(sizes, for_all(1) | {"both": 2})
+
+
+def lose_metrics(controller):
+    """The autoscalers report a failure and keep the pods, even if a second metric shows little load."""
+    for name in SIGNALS:
+        set_load(name, {RUNNING: IDLE} if name == "both" else {})
+
+    reaches(activity, for_all("FailedGetExternalMetric"))
+    assert not eventually(lambda: sizes() != for_all(2), 60), sizes()
+
+    if controller == "keda":
+        found = api.items("keda.sh/v1alpha1", "ScaledObject")
+        states = {item["metadata"]["name"]: api.condition(item, "Ready")["status"] for item in found}
+        assert states.keys() == SIGNALS.keys() and "True" not in states.values(), states
+
+
+def change_controller():
+    """The printed rollouts replace Prometheus Adapter with KEDA, and go back. Each autoscaler then adds a pod."""
+    designs.build(
+        replicas.SERVER.replace("replicas = 8", replicas.AUTOSCALE), settings="autoscaling { controller = hpa }"
+    )
+    start(*PROVIDERS.values())
+    replicas.has_pods(6)
+    history = replicas.record_replicas()
+    running = grow_to(7)
+
+    for old, new in (("hpa", "keda"), ("keda", "hpa")):
+        designs.edit(f"controller = {old}", f"controller = {new}")
+        installation.roll_out()
+        installation.install_again()
+        assert pods("llm") == running, history
+
+        provider = api.call("GET", "/apis/apiregistration.k8s.io/v1/apiservices/v1beta1.external.metrics.k8s.io")
+        assert provider["spec"]["service"]["name"].startswith(PROVIDERS[new]), provider["spec"]
+        running = grow_to(len(running) + 1)
+        assert len(api.items(*HPA)) == 1
+
+    assert list(dict.fromkeys(history)) == [6, 7, 8, 9], history
+
+
+def grow_to(count):
+    """The autoscaler adds one pod per minute, so the load can return to its target in time."""
+    set_load("llm", {RUNNING: BUSY})
+    reaches(lambda: len(pods("llm")), count)
+    set_load("llm", {RUNNING: 10})
+    return pods("llm")
+
+
+TESTS = {
+    "hpa": functools.partial(up_and_down, "hpa"),
+    "keda": functools.partial(up_and_down, "keda"),
+    "to-keda": change_controller,
+}
