@@ -2,13 +2,20 @@
 
 import functools
 
+import autoscale
 import cases
+import checkpoint
 import pushes
 from delivery import CONTROLLERS
 
 from runner import main
 
 TESTS = {"no-charts": cases.no_charts, "first-sync": cases.first_sync, "jobs": cases.jobs, "pushes": pushes.test}
+FLUX_TESTS = {
+    "autoscale-rollout": autoscale.with_rollouts,
+    "autoscale-push": autoscale.with_plain_pushes,
+    "checkpoint": checkpoint.test,
+}
 
 main(
     {
@@ -16,4 +23,5 @@ main(
         for controller in CONTROLLERS
         for name, test in TESTS.items()
     }
+    | {f"flux-{name}": functools.partial(test, "flux") for name, test in FLUX_TESTS.items()}
 )

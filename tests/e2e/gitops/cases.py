@@ -75,6 +75,7 @@ def push_without_change(delivery):
             key: objects.live(key)["metadata"].get("generation") for key in delivery.bundle if key.kind != "TrainJob"
         }
 
+    eventually(lambda: not user.running_pods() and "no pod has started")
     pods, before = user.running_pods(), generations()
     for _ in range(2):
         delivery.push("Change nothing")
@@ -107,6 +108,7 @@ def no_charts(controller):
     delivery.install()
     delivery.follow_readme()
     delivery.settle()
+    push_without_change(delivery)
 
     delivery.remove("workload web")
     delivery.push("Remove the last workload")
@@ -120,6 +122,8 @@ def jobs(controller):
     delivery.follow_readme()
     delivery.settle()
     check_annotations(delivery)
+    eventually(lambda: [job for job in ("prep", "redo", "brief") if not user.running_pods(job)])
+    push_without_change(delivery)
 
     # The manifest of `brief` has a TTL of zero. If the Job expired, the controller would submit it again.
     user.finish(delivery, "brief")

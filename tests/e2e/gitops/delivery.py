@@ -55,7 +55,8 @@ class Delivery:
 
     def install(self):
         """Starts the cluster and the controller, and runs the bundle's install.sh."""
-        os.environ.update(REAL_HELM=shutil.which("helm"), PATH=f"{programs.MOCKS}:{os.environ['PATH']}")
+        os.environ.update(REAL_HELM=shutil.which("helm"), REAL_KUBECTL=shutil.which("kubectl"))
+        os.environ["PATH"] = f"{programs.MOCKS}:{os.environ['PATH']}"
         lab.start_control_plane()
         git_server.start()
         self.push("Add the cluster", notify=False)

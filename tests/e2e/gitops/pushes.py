@@ -5,6 +5,7 @@ import re
 import time
 from pathlib import Path
 
+import cases
 import git_server
 import stand_ins
 import user
@@ -21,7 +22,7 @@ def test(controller):
     install_generation_4(delivery)
     jobs = user.running_pods("prep") | user.running_pods("fit")
 
-    for step in (migrate, edit_jobs, revert, refuse_resize, lose_host):
+    for step in (migrate, cases.push_without_change, edit_jobs, revert, refuse_resize, lose_host):
         step(delivery)
         assert jobs <= user.running_pods(), f"a job restarted in {step.__name__}"
     remove_workloads(delivery)

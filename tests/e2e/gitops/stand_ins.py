@@ -15,6 +15,7 @@ from devices import records
 from runner import load, sh
 
 GATEWAY = "gateway.networking.k8s.io/v1"
+GPU_POLICY = ("nvidia.com/v1", "ClusterPolicy")
 WEBHOOK_PORTS = {"jobset": 9444, "kueue": 9443}
 UNREACHABLE = {"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"}
 
@@ -118,9 +119,13 @@ def start_job_controller(chart, values):
 
 
 def run_operators():
-    """Binds PVCs, and accepts Gateways and HTTPRoutes. The GitOps controllers read the health of these kinds."""
+    """Binds PVCs, and reports the health of other kinds that the GitOps controllers or ready.sh read."""
     if any(claim["status"].get("phase") == "Pending" for claim in api.items("v1", "PersistentVolumeClaim")):
         control_plane.provision_volumes()
+
+    if programs.is_served(*GPU_POLICY):
+        for policy in api.items(*GPU_POLICY):
+            api.merge(policy, {"status": {"state": "ready"}})
 
     if not {"Gateway", "HTTPRoute"} <= programs.served(GATEWAY):
         return
