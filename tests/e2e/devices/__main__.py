@@ -1,5 +1,6 @@
 """Checks that nodes get their planned GPUs, RDMA rails and virtual IP address from the real programs."""
 
+import gpu_installation
 import gpus
 import rdma
 import vip
@@ -7,4 +8,4 @@ from rails import scenarios, training
 
 from runner import main
 
-main(gpus.TESTS | rdma.TESTS | scenarios.TESTS | training.TESTS | vip.TESTS)
+main(gpus.TESTS | gpu_installation.TESTS | rdma.TESTS | scenarios.TESTS | training.TESTS | vip.TESTS)

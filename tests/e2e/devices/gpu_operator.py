@@ -14,6 +14,14 @@ NAMESPACE = "gpu-operator"
 LOG = Path("/var/tmp/operator.log")
 
 
+def image():
+    """A root directory with the operator's manifests."""
+    programs, root = Path(os.environ["AIC_DEVICES"]), Root()
+    for directory in [*(programs / "assets").iterdir(), programs / "manifests"]:
+        root.mount(f"/opt/gpu-operator/{directory.name}", directory)
+    return root
+
+
 class Operator:
     def __init__(self):
         programs = Path(os.environ["AIC_DEVICES"])
@@ -26,9 +34,7 @@ class Operator:
         sh("kubectl", "create", "-f", programs / "crds")
         control_plane.kubectl("wait crd --all --for=condition=Established")
 
-        self.root = Root()
-        for directory in [*(programs / "assets").iterdir(), programs / "manifests"]:
-            self.root.mount(f"/opt/gpu-operator/{directory.name}", directory)
+        self.root = image()
 
     def stop(self):
         self.process.terminate()

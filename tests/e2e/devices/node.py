@@ -13,6 +13,7 @@ NFD_LABELS = {
     "feature.node.kubernetes.io/system-os_release.ID": "ubuntu",
     "feature.node.kubernetes.io/system-os_release.VERSION_ID": "24.04",
 }
+NODE_INFO = {"containerRuntimeVersion": "containerd://2.1.0"}
 
 
 def tolerates(toleration, taint):
@@ -30,7 +31,7 @@ class Node:
         self.root = Root()
         hardware.install(self.root, gpus)
 
-        status = {"nodeInfo": {"containerRuntimeVersion": "containerd://2.1.0"}}
+        status = {"nodeInfo": NODE_INFO}
         self.object = api.new("v1", "Node", self.name, spec={"taints": self.taints}, status=status)
         self.object["metadata"]["labels"] = bundle.labels(host) | NFD_LABELS
         api.call("POST", "/api/v1/nodes", self.object)

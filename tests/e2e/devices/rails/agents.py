@@ -57,7 +57,7 @@ class Agents:
     def sync_plugins(self, pods):
         """The plugins run again after a change of their configuration or of the VFs."""
         files = [config_files(pod) for pod in pods]
-        inputs = (files, len(self.server.functions))
+        inputs = (files, dict(self.server.vf_counts))
         if inputs == self.plugin_inputs or not all(files):
             return
         self.plugin_inputs = inputs

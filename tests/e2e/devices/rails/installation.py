@@ -55,13 +55,23 @@ def join(host, has_nics):
     api.call("POST", "/api/v1/nodes", node, codes=(201, 409))
 
 
+def is_helm_hook(pod):
+    name = pod["metadata"].get("labels", {}).get("batch.kubernetes.io/job-name")
+    if not name:
+        return False
+
+    job = api.call("GET", api.path("batch/v1", "Job", pod["metadata"]["namespace"], name), codes=(200, 404))
+    return "helm.sh/hook" in job["metadata"].get("annotations", {})
+
+
 def update_pods():
-    """Reports scheduled pods as ready, and removes deleted pods."""
+    """Reports scheduled pods as ready and Helm hooks as finished, and removes deleted pods."""
     for pod in api.items("v1", "Pod"):
         if "deletionTimestamp" in pod["metadata"]:
             api.delete(pod)
         elif "nodeName" in pod["spec"] and pod["status"]["phase"] == "Pending":
-            api.merge(pod, {"status": {"phase": "Running", "conditions": READY}}, "/status")
+            status = {"phase": "Succeeded"} if is_helm_hook(pod) else {"phase": "Running", "conditions": READY}
+            api.merge(pod, {"status": status}, "/status")
 
 
 def missing_pool_kinds():
@@ -82,8 +92,8 @@ class Installation:
         self.agents = {}
         self.project = None
 
-    def prepare(self):
-        """Builds the design, joins its new hosts and installs the chart."""
+    def join_hosts(self):
+        """Builds the design, and joins its new hosts."""
         self.project = Project()
         for name in self.project.sample():
             if name not in self.agents:
@@ -92,6 +102,9 @@ class Installation:
 
         for name, host in self.project.nodes.items():
             join(host, name in self.agents)
+
+    def prepare(self):
+        self.join_hosts()
         kubectl(f"apply --server-side -f {BUILD}/kubernetes/namespaces/{NAMESPACE}.yaml")
         sh(BUILD / "kubernetes/nodes/apply.sh")
         self.operators.install_chart()
@@ -122,6 +135,9 @@ class Installation:
 
         self.run_until_solved(lambda: [log.read_text()[-1500:]] if shell.poll() is None else [], 2 * TIMEOUT)
         assert shell.returncode == 0, f"{command}: {log.read_text()[-3000:]}"
+
+    def run_for(self, seconds):
+        self.run_command(f"sleep {seconds}")
 
     def run_until_solved(self, find_problems, seconds=TIMEOUT):
         """Does the work of the kubelets until the function reports no problem."""

@@ -39,13 +39,17 @@ class Operators:
         self.root.mount("/manifests", self.supplied / "network-manifests")
         self.root.mount("/bindata", self.supplied / "bindata")
 
+    def feature_discovery_crds(self):
+        chart = self.supplied / "charts/network-operator/charts/node-feature-discovery"
+        return load((chart / "crds/nfd-api-crds.yaml").read_text())
+
     def install_chart(self):
         chart = self.supplied / "charts/network-operator"
         options = f"--namespace={NAMESPACE} --no-hooks --include-crds --kube-version=1.36.0 --values=-".split()
         values = json.dumps(chart_values("network-operator"))
         rendered = load(sh("helm", "template", "network-operator", chart, *options, stdin=values))
 
-        rendered += load((chart / "charts/node-feature-discovery/crds/nfd-api-crds.yaml").read_text())
+        rendered += self.feature_discovery_crds()
         definitions = [item for item in rendered if item["kind"] == "CustomResourceDefinition"]
         for definition in definitions:
             api.apply(definition)
@@ -55,11 +59,15 @@ class Operators:
         kubectl(f"apply --server-side --validate=false --namespace={NAMESPACE} -f -", stdin=json.dumps(others))
 
     def sync(self, pods):
-        """A controller starts only after the scheduler has placed its pod."""
-        for pod in pods:
-            name = CONTROLLERS.get(image_name(pod))
-            if name and name not in self.programs and pod["metadata"]["ownerReferences"][0]["kind"] == "ReplicaSet":
-                self.start(name, pod)
+        """A controller runs only while it has a scheduled pod."""
+        deployed = {
+            image_name(pod): pod for pod in pods if pod["metadata"]["ownerReferences"][0]["kind"] == "ReplicaSet"
+        }
+        for image, name in CONTROLLERS.items():
+            if image in deployed and name not in self.programs:
+                self.start(name, deployed[image])
+            elif image not in deployed and name in self.programs:
+                self.programs.pop(name).stop()
 
         for program in self.programs.values():
             program.assert_running()
@@ -67,7 +75,7 @@ class Operators:
     def start(self, name, pod):
         options = [option for option in arguments(pod) if not option.startswith("--leader-elect")]
         self.programs[name] = Program(self.root, [name, *options, *NO_LISTENERS], environment(pod))
-        if name == "sriov-network-operator":
+        if name == "sriov-network-operator" and "sriov-webhook" not in self.programs:
             self.start_webhook(environment(pod))
 
     def start_webhook(self, variables):

@@ -4,7 +4,7 @@ import re
 import shutil
 from functools import partial
 
-from rails import record
+from rails import modes, record
 from rails.fabric import check_traffic_between_rails
 from rails.live_cluster import Cluster
 from rails.project import BUILD, CASES, edit, extend, use_case
@@ -125,6 +125,9 @@ SCENARIOS = {
     "case-ipv6": ipv6,
     **{f"mixed-{mode}": partial(two_servers, mode, is_reversed=False) for mode in MODES},
     **{f"mixed-{mode}-reversed": partial(two_servers, mode, is_reversed=True) for mode in MODES},
+    **{f"reinstall-{mode}": partial(modes.install_twice, mode) for mode in MODES},
+    "mode-change": partial(modes.change, "sriov", "shared"),
+    "mode-change-reversed": partial(modes.change, "shared", "sriov"),
     "growth": growth,
     "released-lock": released_lock,
 }

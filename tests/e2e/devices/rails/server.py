@@ -134,6 +134,16 @@ class Server:
         self.vf_counts[port] += 1
         self.write_attributes(parent, sriov_numvfs=self.vf_counts[port])
 
+    def remove_vfs(self, port):
+        """Removes the VFs from the PCI bus. Their RDMA device numbers are not used again."""
+        parent = device_path(port.pci_address)
+        for link in self.root.path(parent).glob("virtfn*"):
+            self.root.path(f"/sys/bus/pci/devices/{link.resolve().name}").unlink()
+            link.unlink()
+
+        self.vf_counts[port] = 0
+        self.write_attributes(parent, sriov_numvfs=0)
+
     def interface_path(self, port):
         return f"{device_path(port.pci_address)}/net/{self.interfaces[port]}"
 

@@ -1,0 +1,25 @@
+"""Lets install.sh run the real Helm on supplied charts. Every other chart is empty."""
+
+import os
+import shutil
+from pathlib import Path
+
+DIRECTORY = Path("/var/tmp/charts")
+WRAPPER = Path(__file__).resolve().parents[1] / "addons/helm.sh"
+
+
+def use(programs, *names):
+    """The charts are in the subdirectory `charts` of `programs`."""
+    (DIRECTORY / "empty").mkdir(parents=True)
+    (DIRECTORY / "empty/Chart.yaml").write_text("{apiVersion: v2, name: empty, version: 0.0.0}\n")
+    for name in names:
+        shutil.copytree(Path(programs, "charts", name), DIRECTORY / name)
+
+    helm = Path("/var/tmp/helm/helm")
+    helm.parent.mkdir()
+    helm.symlink_to(WRAPPER)
+    os.environ.update(REAL_HELM=shutil.which("helm"), PATH=f"{helm.parent}:{os.environ['PATH']}")
+
+
+def add_values(name, text):
+    (DIRECTORY / f"{name}.yaml").write_text(text)
