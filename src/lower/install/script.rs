@@ -207,9 +207,21 @@ fn install_command(release: &Release) -> String {
         );
         match treatment {
             Some(owners::Treatment::Restore(secret)) => keeping_secret(&upgrade, secret, namespace),
+            _ if *name == crate::versions::PROMETHEUS.name => twice_at_first(&upgrade, release),
             _ => upgrade,
         }
     }
+}
+
+/// Grafana's pod has a checksum of its random password, which changes in the first upgrade. That
+/// upgrade belongs in the first run, before anyone uses the pod.
+fn twice_at_first(upgrade: &str, release: &Release) -> String {
+    let Chart { name, namespace, .. } = &release.chart;
+    let last_line = upgrade.lines().last().unwrap_or_default().trim_start();
+    format!(
+        "installed=$(helm list --namespace {namespace} --short --filter '^{name}$')\n  \
+        {upgrade}\n  [ -n \"$installed\" ] || {last_line}"
+    )
 }
 
 /// The data passes through standard input, so that no process list shows it.

@@ -829,6 +829,10 @@ impl ManualInstall<'_> {
             ["options=$(helm", ..] | ["case", "$options", ..] => return Ok(()),
             // These save and restore a Secret, which a new cluster does not have.
             ["data=$(kubectl", ..] | ["[", "-z", "$data" | "\"$data\"", ..] => return Ok(()),
+            // These repeat a first installation.
+            ["installed=$(helm", ..] | ["[", "-n", "$installed" | "\"$installed\"", ..] => {
+                return Ok(());
+            }
             ["helmfile", "apply"] => return self.helmfile(),
             [script] if script.ends_with("nodes/apply.sh") => Vec::new(),
             _ => return Err(format!("the simulator does not support `{command}`")),
