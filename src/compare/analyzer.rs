@@ -194,27 +194,14 @@ impl ImpactAnalyzer<'_> {
     }
 
     fn objects(&mut self, old_objects: &Objects, new_objects: &Objects) {
-        let mut removed = old_objects.without(new_objects);
-        let mut added = new_objects.without(old_objects);
-        let moved = machines::moved_documents(&mut removed, &mut added);
-
-        let renamed = objects::renames(&removed, &added);
+        let removed = old_objects.without(new_objects);
+        let renamed = objects::renames(&removed, &new_objects.without(old_objects));
         for (name, object) in removed {
             if !renamed.values().any(|before| before == name) {
                 self.removed(name, object);
             }
         }
         for (name, object) in &new_objects.0 {
-            if let Some((before, old)) =
-                moved.get(name).and_then(|old| old_objects.0.get_key_value(*old))
-            {
-                let kind = ChangeKind::Fields {
-                    renamed_from: Some(before.clone()),
-                    fields: self.changed_fields([old, object]),
-                };
-                self.add(Subject::object(name, object, &self.maps[1], ""), kind, None);
-                continue;
-            }
             let before = renamed.get(name);
             match old_objects.0.get(before.unwrap_or(name)) {
                 Some(old) => self.changed(name, before, old, object),

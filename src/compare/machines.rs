@@ -7,7 +7,6 @@ use serde_json::Value;
 
 use super::Side;
 use super::fields::{Field, Path, Step};
-use super::objects::Object;
 use super::plan::{Host, Plan};
 use crate::lower::plan::machines::Machine;
 use crate::lower::provision::PATH;
@@ -78,36 +77,6 @@ pub(super) fn repartitioned(before: &Plan, after: &Plan) -> BTreeSet<String> {
         }
     }
     names
-}
-
-type Named<'a> = Vec<(&'a String, &'a Object)>;
-
-/// Takes out the documents of a machine that only move to the directory of another pool. Returns
-/// their old names by their new names.
-pub(super) fn moved_documents<'a>(
-    removed: &mut Named<'a>,
-    added: &mut Named<'a>,
-) -> BTreeMap<&'a String, &'a String> {
-    let in_pool = |name: &'a String| {
-        super::scope::host_of(name)?;
-        Some(name.strip_prefix("hosts/")?.split_once('/')?.1)
-    };
-    let old =
-        BTreeMap::from_iter(removed.iter().filter_map(|entry| Some((in_pool(entry.0)?, *entry))));
-
-    let mut moved = BTreeMap::new();
-    for (name, document) in added.iter() {
-        if let Some((before, same)) = in_pool(name).and_then(|own| old.get(own))
-            && same.value == document.value
-        {
-            moved.insert(*name, *before);
-        }
-    }
-
-    let old_names = BTreeSet::from_iter(moved.values());
-    removed.retain(|(name, _)| !old_names.contains(name));
-    added.retain(|(name, _)| !moved.contains_key(name));
-    moved
 }
 
 impl Plan {

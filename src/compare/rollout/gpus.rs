@@ -73,7 +73,18 @@ impl Rollout<'_> {
         }
         self.in_batches(&mut task, &hosts, |hosts| {
             let actions = hosts.iter().flat_map(|host| relabel(&host.name, &changes));
-            self.drained(hosts, actions.collect())
+            // The old pods fit on fewer and fewer nodes, so their budget would block a drain.
+            let mut all = vec![
+                Action::Note(
+                    "Outage: pods that need a removed profile wait for their update.".into(),
+                ),
+                Action::operate("release-gpus", hosts),
+            ];
+            if self.changes(&[Stage::Workloads]).is_empty() {
+                all.clear();
+            }
+            all.extend(self.drained(hosts, actions.collect()));
+            all
         });
         task
     }
