@@ -168,7 +168,7 @@ fn push_once(tasks: &mut [Task]) {
             match action {
                 Action::Precondition(_) if preconditions.contains(&action) => {}
                 Action::Precondition(_) => preconditions.push(action),
-                Action::Push { wait } => task.ask(wait),
+                Action::Push { wait } => task.ask(format!("you have pushed the bundle; {wait}")),
                 _ => task.actions.push(action),
             }
         }

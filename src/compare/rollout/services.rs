@@ -62,7 +62,8 @@ pub(in crate::compare) fn interrupted_servers(changes: &[Change], new: &Side) ->
             Impact::None => false,
             Impact::Recreate => true,
             _ if has_only_metadata(change) => false,
-            _ => new_object(change, new).is_some_and(|object| replaces_all_pods(&object)),
+            _ => new_object(change, new)
+                .is_some_and(|object| replaces_all_pods(&object, least_replicas(change, new))),
         };
         if is_interrupted {
             servers.extend(change.object.clone());
@@ -86,10 +87,26 @@ fn new_object(change: &Change, new: &Side) -> Option<Value> {
     objects.find(|object| object["kind"] == kind && object["metadata"]["name"] == name)
 }
 
-fn replaces_all_pods(object: &Value) -> bool {
+/// The minimum of the autoscaler, which is in the file of a generated server.
+fn least_replicas(change: &Change, new: &Side) -> Option<u64> {
+    let name = change.name().rsplit('/').next()?;
+    for document in new.read(&change.file)?.split("\n---\n") {
+        let spec = serde_saphyr::from_str::<Value>(document)
+            .unwrap_or_default()
+            .get("spec")
+            .cloned()
+            .unwrap_or_default();
+        if spec["scaleTargetRef"]["name"] == name {
+            return spec["minReplicas"].as_u64().or(spec["minReplicaCount"].as_u64());
+        }
+    }
+    None
+}
+
+fn replaces_all_pods(object: &Value, minimum: Option<u64>) -> bool {
     let spec = &object["spec"];
     // An autoscaled object has no `replicas`, and can be at its minimum.
-    let replicas = spec["replicas"].as_u64().unwrap_or(1);
+    let replicas = spec["replicas"].as_u64().unwrap_or(minimum.unwrap_or(1).max(1));
     if object["kind"] != "Deployment" {
         let surge = spec["rolloutStrategy"]["rollingUpdateConfiguration"]["maxSurge"].as_u64();
         return replicas == 1 && surge.is_none_or(|pods| pods == 0);
