@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::Nodes;
 use super::resources::shape;
+use crate::base::names::some_of;
 use crate::base::{Dimension, Id, Quantity, Rational};
 use crate::design::{
     Design, FabricId, HostId, PoolId, RackId, Sharding, Storage, StorageId, Workload,
@@ -29,8 +30,15 @@ pub(crate) struct ClusterAttributes {
     plan: PlanAttributes,
     /// Lent while the asserts are checked.
     pub placed: RefCell<(Nodes, Vec<Manifest>)>,
-    /// The single points of failure, and the equipment that is not checked.
-    failures: OnceCell<[Vec<String>; 2]>,
+    failures: OnceCell<Failures>,
+}
+
+struct Failures {
+    /// The single points of failure.
+    found: Vec<String>,
+    unchecked: Vec<String>,
+    /// The same without external storage, which is on none of the design's hosts.
+    unchecked_inside: Vec<String>,
 }
 
 impl ClusterAttributes {
@@ -40,22 +48,31 @@ impl ClusterAttributes {
 
     /// Unknown if no device of these kinds is critical, but the analysis is incomplete.
     fn survives(&self, kinds: &[&str]) -> Option<Attribute> {
-        let [found, unchecked] = self.failures();
+        let Failures { found, unchecked_inside: unchecked, .. } = self.failures();
         let fails = found.iter().any(|name| kinds.iter().any(|kind| name.starts_with(kind)));
         (fails || unchecked.is_empty()).then_some(Attribute::Value(Value::Bool(!fails)))
     }
 
-    fn failures(&self) -> &[Vec<String>; 2] {
+    fn failures(&self) -> &Failures {
         self.failures.get_or_init(|| {
             let (PlanAttributes { design, topology }, placed) = (&self.plan, self.placed.borrow());
             if !topology.is_complete() {
-                return [Vec::new(), vec!["the parts that cannot be planned".into()]];
+                let unchecked = vec!["the parts that cannot be planned".to_owned()];
+                return Failures {
+                    found: Vec::new(),
+                    unchecked_inside: unchecked.clone(),
+                    unchecked,
+                };
             }
             let model = Dependencies::new(design, topology, &placed.0, &placed.1);
             let devices = topology.devices(design);
             let cases = model.single_points().into_iter().flat_map(|case| case.devices);
             let name = |device| format!("{}.{}", devices.kind(device), devices.name(device));
-            [cases.map(name).collect(), model.unchecked()]
+            Failures {
+                found: cases.map(name).collect(),
+                unchecked: model.unchecked(),
+                unchecked_inside: model.unchecked_inside(),
+            }
         })
     }
 }
@@ -70,7 +87,7 @@ impl Attributes for ClusterAttributes {
     ) -> Option<Attribute> {
         match (kind, name) {
             ("cluster", "single_points_of_failure") => {
-                let [found, unchecked] = self.failures();
+                let Failures { found, unchecked, .. } = self.failures();
                 let names = found.iter().map(|name| Value::Text(name.as_str().into()));
                 // An empty list could make an assert pass incorrectly.
                 (!found.is_empty() || unchecked.is_empty())
@@ -78,10 +95,10 @@ impl Attributes for ClusterAttributes {
             }
             ("cluster", "survives_host_loss") => self.survives(&["host.", "machine."]),
             ("cluster", "survives_rack_loss") => self.survives(&["host.", "machine.", "rack."]),
-            (
-                "cluster",
-                "single_points_of_failure?" | "survives_host_loss?" | "survives_rack_loss?",
-            ) => text(&crate::base::names::some_of(&self.failures()[1])),
+            ("cluster", "single_points_of_failure?") => text(&some_of(&self.failures().unchecked)),
+            ("cluster", "survives_host_loss?" | "survives_rack_loss?") => {
+                text(&some_of(&self.failures().unchecked_inside))
+            }
             _ => self.plan.attribute(kind, index, element, name),
         }
     }

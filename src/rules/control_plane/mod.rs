@@ -1,7 +1,8 @@
 //! Rules for the control plane and the placement of cluster services.
 
 pub(crate) mod api_burst;
-pub(super) mod etcd_disk;
+pub(super) mod empty_control_plane;
+mod etcd_disk;
 pub(super) mod etcd_quota;
 pub(super) mod even_etcd;
 pub(super) mod maintenance_outage;
@@ -29,4 +30,5 @@ pub static RULES: &[&Rule] = &[
     &shared_failure_domain::RULE,
     &maintenance_outage::RULE,
     &unusable_api_endpoint::RULE,
+    &empty_control_plane::RULE,
 ];

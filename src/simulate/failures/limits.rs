@@ -17,15 +17,23 @@ struct Paths {
 impl Dependencies<'_> {
     /// The equipment that the cluster depends on, but that the design does not describe.
     pub fn unchecked(&self) -> Vec<String> {
-        let design = self.graph.design;
-        let mut out = self.unchecked_network();
-        for server in &self.servers {
-            if server.hosts.is_empty() && !server.storage.is_of_one_host() {
-                out.push(format!("the servers of storage `{}`", server.storage.name));
-            }
-        }
+        [self.unchecked_network(), self.external_storage(), self.unchecked_services()].concat()
+    }
 
-        out.extend(self.unchecked_settings());
+    /// Like [`Self::unchecked`], for the loss of one of the design's own hosts or racks.
+    pub(crate) fn unchecked_inside(&self) -> Vec<String> {
+        [self.unchecked_network(), self.unchecked_services()].concat()
+    }
+
+    pub(crate) fn external_storage(&self) -> Vec<String> {
+        let external =
+            self.servers.iter().filter(|own| own.hosts.is_empty() && !own.storage.is_of_one_host());
+        external.map(|server| format!("the servers of storage `{}`", server.storage.name)).collect()
+    }
+
+    fn unchecked_services(&self) -> Vec<String> {
+        let design = self.graph.design;
+        let mut out = self.unchecked_settings();
         out.extend(self.unchecked_control_plane().map(str::to_owned));
 
         for gateway in design.gateways.iter().filter(|gateway| !self.knows_path_to(gateway)) {

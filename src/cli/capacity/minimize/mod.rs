@@ -73,13 +73,35 @@ pub fn run(target: &Target, names: &[String], common: &CompileArgs) -> Result<bo
 fn search(trials: &mut Trials) -> Result<Vec<Parameter>, Stop> {
     let start = trials.start()?;
     let mut values = repair::passing_values(trials, start)?;
+    let parameters = lower_all(trials, &mut values)?;
 
+    match repair::with_fewer_warnings(trials, &values)? {
+        Some(mut larger) => lower_all(trials, &mut larger),
+        None => Ok(parameters),
+    }
+}
+
+/// What the answer takes for granted.
+fn assumptions(c: &crate::Compilation) -> Vec<String> {
+    let model = crate::simulate::failures::Dependencies::new(
+        &c.design,
+        &c.topology,
+        &c.nodes,
+        &c.manifests,
+    );
+    let describe = |servers| {
+        format!("assumes that {servers} never fail, and have their own racks and switch ports")
+    };
+    model.external_storage().iter().map(describe).collect()
+}
+
+fn lower_all(trials: &mut Trials, values: &mut [i64]) -> Result<Vec<Parameter>, Stop> {
     // A smaller value can let another parameter fall, so repeat until none does.
     loop {
-        let before = values.clone();
+        let before = values.to_vec();
         let mut parameters = Vec::new();
         for index in 0..values.len() {
-            parameters.push(lower(trials, &mut values, index)?);
+            parameters.push(lower(trials, values, index)?);
         }
         if values == before {
             return Ok(parameters);
@@ -191,6 +213,7 @@ fn print_answer(trials: &Trials, parameters: &[Parameter], is_json: bool) -> Res
             "parameters": parameters,
             "roles": super::roles::json(&c),
             "training": super::roles::training_json(&c),
+            "assumptions": assumptions(&c),
             "remarks": remarks,
             "totals": Totals::of(&c),
             "set": trials.settings(&values),
@@ -205,6 +228,7 @@ fn print_answer(trials: &Trials, parameters: &[Parameter], is_json: bool) -> Res
         lines.extend(ruled_out_by.is_empty().then(|| "  nothing needs more".into()));
     }
     lines.extend(super::roles::training_lines(&c));
+    lines.extend(assumptions(&c).iter().map(|text| format!("\n{text}")));
     lines.push(String::new());
     lines.extend(remarks);
     lines.push(Totals::of(&c).text());

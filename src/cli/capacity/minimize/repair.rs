@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::trials::{Class, Key, Obstacles, Stop, Trials};
+use super::trials::{Class, FAILED_ASSERT, Key, Obstacles, Stop, Trials};
 
 /// Enough hosts for 100,000 GPUs.
 const LARGEST: i64 = 16_384;
@@ -13,6 +13,9 @@ const LARGEST: i64 = 16_384;
 /// A warning that outlasts so many doublings does not depend on the counts.
 const ROUNDS_FOR_WARNINGS: u32 = 4;
 const ROUNDS: u32 = 16;
+
+/// From this value on, a count stops growing if doubling it changes no failed assertion.
+const ENOUGH_TO_TELL: i64 = 24;
 
 /// Passing values have gaps, such as even etcd sizes or hosts that fill no pipeline.
 const LONGEST_GAP: i64 = 8;
@@ -32,6 +35,31 @@ pub fn passing_values(trials: &mut Trials, mut values: Vec<i64>) -> Result<Vec<i
             None => return Err(search.failure()),
         }
     }
+}
+
+/// Doubling steps over the few values that remove some warnings, such as a number of ranks that
+/// divides the batch. This tries each value up to twice the answer.
+pub fn with_fewer_warnings(trials: &mut Trials, answer: &[i64]) -> Result<Option<Vec<i64>>, Stop> {
+    let warnings = trials.obstacles(answer)?;
+    for (index, &start) in answer.iter().enumerate().filter(|_| !warnings.is_empty()) {
+        let mut values = answer.to_vec();
+        for value in start + 1..=start + start.min(super::WINDOW) {
+            values[index] = value;
+            let found = trials.obstacles(&values)?;
+            if warnings.iter().all(|(key, message)| found.get(key) == Some(message)) {
+                break;
+            }
+
+            if worst(&found) < Some(Class::Error)
+                && warnings.keys().any(|key| !found.contains_key(key))
+                && let Ok(passing) = passing_values(trials, values.clone())
+                && trials.obstacles(&passing)?.len() < warnings.len()
+            {
+                return Ok(Some(passing));
+            }
+        }
+    }
+    Ok(None)
 }
 
 fn worst(obstacles: &Obstacles) -> Option<Class> {
@@ -60,11 +88,17 @@ impl Search<'_, '_> {
         let Some(class) = worst(self.obstacles) else { return Ok(None) };
         let mut alone = vec![start.to_vec(); start.len()];
         let mut together = start.to_vec();
+        let mut has_effect = vec![true; start.len()];
+        let mut idle_rounds = 0;
 
         for round in 1..=if class == Class::Warning { ROUNDS_FOR_WARNINGS } else { ROUNDS } {
             for (index, values) in alone.iter_mut().enumerate() {
-                if self.raise(values, index)? {
+                let before = values.clone();
+                if has_effect[index] && self.raise(values, index)? {
                     return Ok(Some(values.clone()));
+                }
+                if values[index] >= ENOUGH_TO_TELL.max(2 * before[index]) {
+                    has_effect[index] = !self.has_same_assertions([&before, values]);
                 }
 
                 // The start can also be too large for a fabric or a subnet.
@@ -75,13 +109,64 @@ impl Search<'_, '_> {
                 }
             }
 
-            for index in 0..start.len() {
-                if self.raise(&mut together, index)? {
+            let before = together.clone();
+            for index in (0..start.len()).filter(|_| idle_rounds < 2) {
+                // A count without an effect of its own can still make room for another.
+                let is_needed = has_effect[index] || idle_rounds > 0;
+                if is_needed && self.raise(&mut together, index)? {
                     return Ok(Some(together));
                 }
             }
+
+            let has_grown = |index: usize| has_effect[index] && together[index] > before[index];
+            idle_rounds = if (0..start.len()).any(has_grown) { 0 } else { idle_rounds + 1 };
+            if round == 1 {
+                self.stop_at_constant_errors(start)?;
+            }
         }
         Ok(None)
+    }
+
+    /// Whether only assertions fail, and two trials give them the same values.
+    fn has_same_assertions(&self, trials: [&[i64]; 2]) -> bool {
+        let mut needs = self.obstacles.keys().filter(|key| key.class > Class::Warning).peekable();
+        needs.peek().is_some()
+            && needs.all(|key| key.code == FAILED_ASSERT && self.trials.agree_on(key, trials))
+    }
+
+    /// Fails with the errors that stay word for word at much smaller and much larger counts.
+    fn stop_at_constant_errors(&mut self, start: &[i64]) -> Result<(), Stop> {
+        let large = |value: &i64| value.saturating_mul(4).clamp(64, LARGEST);
+        let mut probes = vec![Vec::from_iter(start.iter().map(large))];
+        for (index, value) in start.iter().enumerate() {
+            for other in [1, large(value)] {
+                let mut probe = start.to_vec();
+                probe[index] = other;
+                probes.push(probe);
+            }
+        }
+
+        let mut constant = self.obstacles.clone();
+        constant.retain(|key, _| key.class >= Class::Error);
+        for probe in probes {
+            if constant.is_empty() {
+                break;
+            }
+
+            // No rule runs on an invalid design, so it says nothing about their errors.
+            let found = self.trials.obstacles(&probe)?;
+            constant.retain(|key, message| {
+                found.get(key) == Some(message) || worst(&found) > Some(key.class)
+            });
+        }
+        if constant.is_empty() {
+            return Ok(());
+        }
+
+        let mut lines =
+            Vec::from_iter(constant.iter().map(|(key, text)| format!("{text} ({})", key.code)));
+        lines.push("no count changes this; run `aic check` for details".into());
+        Err(Stop::NoAnswer(lines))
     }
 
     /// Raises one value as far towards its double as it causes no new error. Returns whether the

@@ -14,7 +14,7 @@ use crate::rules::levels::is_downgraded;
 use crate::simulate::placement::Proof;
 
 const MOST_TRIALS: usize = 3000;
-const FAILED_ASSERT: &str = "AIC0120";
+pub const FAILED_ASSERT: &str = "AIC0120";
 const UNCHECKED_ASSERT: &str = "AIC0122";
 
 /// From the mildest to the worst. An obstacle can hide milder ones.
@@ -58,6 +58,8 @@ pub struct Trials<'a> {
     common: &'a CompileArgs,
     options: Options,
     known: BTreeMap<Vec<i64>, Rc<Obstacles>>,
+    /// The labels of each trial's diagnostics, which have the values that an assertion compares.
+    labels: BTreeMap<Vec<i64>, BTreeMap<Option<Span>, String>>,
 }
 
 impl<'a> Trials<'a> {
@@ -69,7 +71,7 @@ impl<'a> Trials<'a> {
         // A lock file describes one size, and would object to every other.
         let lock = Some(format!("{}.none", target.lock));
         let options = Options { lock, ..options(target, common)? };
-        Ok(Self { names, target, common, options, known: BTreeMap::new() })
+        Ok(Self { names, target, common, options, known: BTreeMap::new(), labels: BTreeMap::new() })
     }
 
     pub fn count(&self) -> usize {
@@ -164,7 +166,20 @@ impl<'a> Trials<'a> {
                 assert.message
             )]));
         }
+        let labels = c
+            .diagnostics
+            .iter()
+            .map(|own| (own.span(), format!("{:?}{:?}", own.labels, own.notes)));
+        self.labels.insert(values.to_vec(), labels.collect());
         Ok(self.known.entry(values.to_vec()).or_insert(found.into()).clone())
+    }
+
+    /// Whether two finished trials have an obstacle with the same numbers.
+    pub fn agree_on(&self, key: &Key, trials: [&[i64]; 2]) -> bool {
+        let [first, second] = trials.map(|values| {
+            Some((self.known.get(values)?.get(key)?, self.labels.get(values)?.get(&key.span)))
+        });
+        first.is_some() && first == second
     }
 }
 

@@ -1,0 +1,28 @@
+use crate::base::{Report, Severity};
+use crate::design::Existing;
+use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+
+pub static RULE: Rule = Rule {
+    code: "AIC1313",
+    severity: Severity::Error,
+    summary: "control plane has no hosts",
+    since: "0.6.0",
+    check: Plain(check),
+    always_enforced: true,
+    explains: &[&super::etcd_disk::RULE],
+    in_yaml: Unwritable("hosts"),
+    ..rule!("empty-control-plane")
+};
+
+fn check(cx: &Context, report: &mut Report) {
+    let Some(plane) = cx.self_managed_control_plane() else { return };
+    if !cx.whole || !plane.hosts.is_empty() || cx.design.cluster.has(Existing::Kubernetes) {
+        return;
+    }
+
+    report.push(
+        RULE.diagnostic("the control plane has no hosts, so the cluster has no API server")
+            .at(plane.at.field("hosts"), "selects no host")
+            .help("select one host, or three to survive a failure"),
+    );
+}
