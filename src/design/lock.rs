@@ -109,6 +109,9 @@ impl Defaults {
     /// In a pool of Kueue, pods outside the queues also request CPUs in proportion to their claims.
     pub(crate) const COVERED_CLAIMS: Self = Self::Fifth;
 
+    /// Assertions count the time that ranks wait if they do not divide the batch.
+    pub(crate) const WHOLE_SEQUENCES: Self = Self::Fifth;
+
     /// The generation used for a design without a lock file.
     pub const NEWEST: Self = Self::Fifth;
 

@@ -569,7 +569,7 @@ shape! {
         default lora: Bool = "false", "Whether only adapters are trained.";
         default offload: Offload = "none", "Training state that is kept in host memory.";
         default experts: Int = "1", "Number of active experts per token in each layer.";
-        default efficiency: Ratio = "40%",
+        derived efficiency: Ratio = "26% if only some experts are active, otherwise 40%",
             "Share of the GPUs' dense BF16 rate that the kernels reach.";
     }
 }

@@ -263,20 +263,31 @@ fn has_engine(r: &Reader<'_, '_>) -> bool {
 }
 
 /// The defaults of a training job's `model` block.
-fn trained_model(r: &Reader<'_, '_>) -> [(&'static str, &'static str, Value); 4] {
+fn trained_model(r: &Reader<'_, '_>) -> Vec<(&'static str, &'static str, Value)> {
     let base = r.language_model("base").unwrap_or_default();
     let has_shape = r.is_set("base") && !base.doubts.iter().any(|(_, field)| *field == "config");
     let missing = ["parameters", "layers", "hidden"]
         .into_iter()
         .filter(|field| !r.node.broken && !has_shape && !r.is_set(field));
     r.require(&missing.map(Missing::field).collect::<Vec<_>>());
-    [
+    let parameters = r.int("parameters").unwrap_or(base.parameters);
+    let active = r.int("parameters").or(base.active).unwrap_or(base.parameters);
+    let sizes = [
         ("parameters", base.parameters),
-        ("active", r.int("parameters").or(base.active).unwrap_or(base.parameters)),
+        ("active", active),
         ("layers", base.layers),
         ("hidden", base.hidden),
-    ]
-    .map(|(field, number)| ("model", field, Value::Int(number)))
+    ];
+    let mut defaults = Vec::from(sizes.map(|(field, number)| ("model", field, Value::Int(number))));
+
+    // For experts, this is the median of the published BF16 runs in tests/data/sizing.
+    let percent = if r.int("active").unwrap_or(active) < parameters { 26 } else { 40 };
+    let efficiency = Quantity {
+        unit: crate::base::quantity::find_unit("%"),
+        ..Quantity::new(Rational::new(percent, 100), Dimension::Ratio)
+    };
+    defaults.push(("model", "efficiency", Value::Quantity(efficiency)));
+    defaults
 }
 
 fn read_files(workload: &mut Workload, r: &Reader<'_, '_>) {

@@ -195,7 +195,10 @@ impl PlanAttributes {
             return text(&format!("{missing} of workload {}", workload.name));
         }
 
-        let step = step.filter(Step::has_network);
+        let mut step = step.filter(Step::has_network);
+        if !self.design.lock.has(crate::design::Defaults::WHOLE_SEQUENCES) {
+            step = step.map(Step::with_split_sequences);
+        }
         match name {
             "step_time" => quantity(
                 Rational::new(((step?.seconds() * 1e3).ceil() as i64).into(), 1000),

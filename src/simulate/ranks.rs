@@ -13,6 +13,10 @@ use crate::topology::{DeviceGraph, Topology};
 /// A large ring reaches 387 of 400 GB/s on eight NDR ports. Source: coreweave/nccl-tests, README.
 const NETWORK_EFFICIENCY: f64 = 0.97;
 
+/// NCCL's share of the line rate over TCP. Source: github.com/NVIDIA/nccl, issue 450, which reports
+/// 32% to 48% of 100 Gb/s after tuning.
+pub(super) const TCP_EFFICIENCY: f64 = 0.4;
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Medium {
     /// NVLink or Infinity Fabric.
@@ -118,11 +122,13 @@ impl<'a> Ranks<'a> {
             ports.extend(links.carriers(host, via).map(|port| (via.fabric, port)));
         }
 
+        let efficiency =
+            if self.network == Medium::Fabric { NETWORK_EFFICIENCY } else { TCP_EFFICIENCY };
         for (fabric, port) in ports {
             let plan = &topology.fabrics[fabric];
             let [leaves, spines] = [plan.ratio, plan.taper]
                 .map(|ratio| ratio.unwrap_or_default().max(Rational::one()));
-            let rate = f64::from(port.rate) * NETWORK_EFFICIENCY / to_f64(leaves * spines);
+            let rate = f64::from(port.rate) * efficiency / to_f64(leaves * spines);
             *self.nics.entry(port.at.device).or_default() += rate as u64;
         }
     }

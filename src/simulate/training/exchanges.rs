@@ -1,6 +1,7 @@
 //! The communication in one training step, over the planned links.
 
 use super::Step;
+use crate::design::Sharding;
 use crate::simulate::ranks::{Medium, Path};
 
 /// Fixed latencies of a collective in seconds, for NCCL's ring algorithm with the Simple protocol
@@ -34,7 +35,7 @@ impl Path {
 /// The communication per step for one parallelism dimension.
 pub struct Exchange {
     dimension: &'static str,
-    path: Path,
+    pub(super) path: Path,
     /// Duration in seconds.
     pub time: f64,
     detail: String,
@@ -76,7 +77,7 @@ impl Step<'_> {
     /// Bytes of the activations between two layers.
     fn activations(&self) -> f64 {
         let replicas = parts(self.parallel.data) * parts(self.parallel.context);
-        self.model.tokens as f64 / replicas * self.model.hidden as f64 * BF16
+        self.padded_tokens() / replicas * self.model.hidden as f64 * BF16
     }
 
     /// Bytes of activations per GPU in a tensor group.
@@ -132,8 +133,20 @@ impl Step<'_> {
             * parts(self.parallel.pipeline)
             * parts(self.parallel.expert);
         let gradients = self.model.parameters as f64 * BF16 / cuts;
-        let time = path.ring(parts(self.parallel.data), gradients, 2.0);
-        let detail = format!("an all-reduce of {} of gradients", bytes(gradients));
+        // Source: docs.pytorch.org/docs/stable/notes/fsdp.html.
+        let size = bytes(gradients);
+        let (passes, detail) = match self.model.sharding {
+            Some(Sharding::Zero3 | Sharding::Fsdp) if self.model.lora => {
+                (2.0, format!("two all-gathers of {size} of weights"))
+            }
+            Some(Sharding::Zero3 | Sharding::Fsdp) => {
+                (3.0, format!("two all-gathers and a reduce-scatter of {size}"))
+            }
+            // The gradients of adapters are negligible.
+            Some(_) if self.model.lora => return None,
+            _ => (2.0, format!("an all-reduce of {size} of gradients")),
+        };
+        let time = path.ring(parts(self.parallel.data), gradients, passes);
         Some(Exchange { dimension: "data", path, time, detail })
     }
 }

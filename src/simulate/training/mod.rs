@@ -2,7 +2,7 @@
 
 mod exchanges;
 
-use super::ranks::{Job, Medium, Ranks};
+use super::ranks::{Job, Medium, Ranks, TCP_EFFICIENCY};
 use crate::base::names::grouped;
 use crate::base::quantity::to_f64;
 use crate::design::{Design, Model, Offload, Parallel, Sharding, Workload};
@@ -23,6 +23,22 @@ pub struct Step<'a> {
     gpus: i64,
     /// Achieved FLOPS per GPU.
     peak: f64,
+    /// `None` if the ranks divide the batch, or if the length of a sequence is unknown.
+    pub uneven_batch: Option<Batch>,
+}
+
+/// The sequences of one step, and the data-parallel ranks that share them.
+#[derive(Clone, Copy)]
+pub struct Batch {
+    pub sequences: u64,
+    pub ranks: u64,
+}
+
+impl Batch {
+    /// The sequences for which a step has time, because all ranks wait for the fullest.
+    pub fn padded(self) -> u64 {
+        self.sequences.next_multiple_of(self.ranks)
+    }
 }
 
 impl<'a> Step<'a> {
@@ -42,7 +58,33 @@ impl<'a> Step<'a> {
             place: Some(&workload.place),
         };
         let ranks = Ranks::new(design, topology, pool, pool.hosts[0], job)?;
-        (gpus > 0 && peak > 0.0).then_some(Self { model, parallel, ranks, gpus, peak })
+        let per_sequence = Parallel { data: 1, ..parallel }.dense().max(1);
+        let batch = model.sequence.map(|length| Batch {
+            sequences: model.tokens.unsigned_abs().div_ceil(length.unsigned_abs().max(1)),
+            ranks: (gpus / per_sequence).unsigned_abs().max(1),
+        });
+        let uneven_batch = batch.filter(|batch| batch.padded() != batch.sequences);
+        (gpus > 0 && peak > 0.0).then_some(Self {
+            model,
+            parallel,
+            ranks,
+            gpus,
+            peak,
+            uneven_batch,
+        })
+    }
+
+    /// The estimate of version 0.5, on which the assertions of deployed clusters depend.
+    pub fn with_split_sequences(self) -> Self {
+        Self { uneven_batch: None, ..self }
+    }
+
+    /// The tokens of a step if every rank had as many as the fullest.
+    fn padded_tokens(&self) -> f64 {
+        match self.uneven_batch {
+            Some(batch) => batch.padded() as f64 * self.sequence() as f64,
+            None => self.model.tokens as f64,
+        }
     }
 
     fn sequence(&self) -> i64 {
@@ -52,9 +94,9 @@ impl<'a> Step<'a> {
     /// The seconds of computation. The operation count is that of github.com/mosaicml/llm-foundry,
     /// scripts/train/benchmarking.
     pub fn compute(&self) -> f64 {
-        let Model { active, layers, hidden, tokens, .. } = *self.model;
+        let Model { active, layers, hidden, .. } = *self.model;
         let attention = 12.0 * layers as f64 * hidden as f64 * self.sequence() as f64;
-        (6.0 * active as f64 + attention) * tokens as f64 / (self.gpus as f64 * self.peak)
+        (6.0 * active as f64 + attention) * self.padded_tokens() / (self.gpus as f64 * self.peak)
     }
 
     pub fn communication(&self) -> f64 {
@@ -62,8 +104,14 @@ impl<'a> Step<'a> {
     }
 
     /// The utilization includes ordinary communication, but no step is faster than its traffic.
+    /// It was measured with RDMA, so it includes no traffic over TCP.
     pub fn seconds(&self) -> f64 {
-        self.compute().max(self.communication())
+        let over_tcp: f64 = self
+            .exchanges()
+            .filter(|own| own.path.medium == Medium::NodeNetwork)
+            .map(|own| own.time)
+            .sum();
+        (self.compute() + over_tcp).max(self.communication())
     }
 
     pub fn range(&self) -> [f64; 2] {
@@ -79,13 +127,13 @@ impl<'a> Step<'a> {
     }
 
     pub fn compute_line(&self) -> String {
-        let Model { active, layers, hidden, tokens, .. } = *self.model;
+        let Model { active, layers, hidden, .. } = *self.model;
         format!(
             "compute: (6 × {:.3e} parameters + 12 × {layers} × {hidden} × {}) × {:.3e} \
             tokens / ({} GPUs × {:.0} TFLOPS) = {}",
             active as f64,
             self.sequence(),
-            tokens as f64,
+            self.padded_tokens(),
             self.gpus,
             self.peak / 1e12,
             seconds(self.compute())
@@ -114,11 +162,23 @@ impl<'a> Step<'a> {
             all.push(format!("assumes sequences of {SEQUENCE} tokens; set `model.sequence`"));
         }
         if self.model.active < self.model.parameters {
-            all.push("assumes that experts reach the utilization of dense layers".into());
+            all.push("assumes that the router spreads the tokens evenly over the experts".into());
         } else if self.model.base.as_ref().is_some_and(|base| base.moe) {
             all.push("assumes that every expert is active; set `model.active`".into());
         }
+        if let Some(Batch { sequences, ranks }) = self.uneven_batch {
+            all.push(format!(
+                "includes idle time, because {ranks} ranks do not divide {sequences} sequences"
+            ));
+        }
+
         let medium = self.ranks.medium(1, self.gpus);
+        if medium == Medium::NodeNetwork && self.has_network() {
+            all.push(format!(
+                "assumes that TCP reaches {:.0}% of the line rate and overlaps with no computation",
+                TCP_EFFICIENCY * 100.0
+            ));
+        }
         if self.ranks.is_assumed() && medium != Medium::Direct {
             all.push(
                 "assumes a guessed PCIe tree; declare the links that `lspci -tv` shows".into(),
