@@ -5,6 +5,7 @@ mod failures;
 mod minimize;
 mod queues;
 mod roles;
+pub(super) mod serving;
 
 use std::path::{Path, PathBuf};
 
@@ -64,7 +65,12 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
             let has_table =
                 compilation.is_complete && matches!(arguments.common.format, Format::Human);
             let table = has_table.then(|| {
-                [roles::lines(&compilation), roles::training_lines(&compilation)].concat()
+                [
+                    roles::lines(&compilation),
+                    roles::training_lines(&compilation),
+                    serving::lines(&compilation),
+                ]
+                .concat()
             });
 
             check::report(&[(target, compilation)], &arguments.common)?;
@@ -132,6 +138,7 @@ fn print_placement(c: &Compilation, arguments: &Arguments) -> Result<bool, Strin
         value["fits"] = (value["fits"] == true && problem.is_none()).into();
         (value["verdict"], value["missing_paths"]) = (verdict.into(), broken.into());
         (value["roles"], value["training"]) = (roles::json(c), roles::training_json(c));
+        value["serving"] = serving::json(c);
         value["depends_on_order"] = order.is_some().into();
         failure.inspect(|failure| value["failure"] = failure.json());
         print_json(&value)?;
@@ -141,6 +148,7 @@ fn print_placement(c: &Compilation, arguments: &Arguments) -> Result<bool, Strin
         lines.extend(failure.iter().flat_map(failures::Report::lines));
         if failure.is_none() {
             lines.extend(roles::lines(c).into_iter().chain(roles::training_lines(c)));
+            lines.extend(serving::lines(c));
         }
         lines.extend(table(c, nodes));
         print_line(&lines.join("\n"))?;

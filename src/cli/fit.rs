@@ -5,16 +5,19 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use serde::Serialize;
 
+use super::capacity::serving;
 use super::options::{compile, options, single_target};
 use super::{CompileArgs, Format, check, print_json, print_line};
+use crate::Compilation;
 use crate::base::compact::map_of;
 use crate::base::names::{grouped, nearest};
 use crate::design::devices::Gpus;
 use crate::design::model_fit::{Serving, Verdict, gib, missing_capability, visible_memory};
-use crate::design::{DataType, Design, Engine, Gpu, LanguageModel};
+use crate::design::{DataType, Engine, FormFactor, Gpu, LanguageModel, Load};
 use crate::elaborate::checkpoint::Directory;
 use crate::elaborate::models_and_gpus;
 use crate::lang::{Lang, Options};
+use crate::simulate::serving::{OVER_PCIE, Servers, Speed, are_linked};
 
 #[derive(Args)]
 pub struct Arguments {
@@ -26,11 +29,26 @@ pub struct Arguments {
     /// Context length in tokens, such as 32768 or 32K. Defaults to the model's maximum.
     #[arg(long, value_name = "N", value_parser = token_count)]
     context: Option<i64>,
+    /// Estimate the speed of one replica with this many concurrent requests.
+    #[arg(long, value_name = "N", value_parser = token_count, requires_all = ["input", "output"])]
+    requests: Option<i64>,
+    /// Input tokens per request, for `--requests`.
+    #[arg(long, value_name = "N", value_parser = token_count, requires = "requests")]
+    input: Option<i64>,
+    /// Output tokens per request, for `--requests`.
+    #[arg(long, value_name = "N", value_parser = token_count, requires = "requests")]
+    output: Option<i64>,
     /// Design that declares the pools and your own models.
     #[arg(long, value_name = "FILE")]
     design: Option<PathBuf>,
     #[command(flatten)]
     common: CompileArgs,
+}
+
+impl Arguments {
+    fn load(&self) -> Option<Load> {
+        Some(Load { requests: self.requests?, input: self.input?, output: self.output? })
+    }
 }
 
 #[derive(Serialize)]
@@ -54,6 +72,12 @@ struct Row {
     /// `None` if only the size of the weights is known.
     kv_tokens: Option<[i64; 2]>,
     shorter_context: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "serialize_speed")]
+    speed: Option<Speed>,
+}
+
+fn serialize_speed<S: serde::Serializer>(speed: &Option<Speed>, out: S) -> Result<S::Ok, S::Error> {
+    speed.as_ref().map(serving::speed_json).serialize(out)
 }
 
 pub fn run(arguments: &Arguments) -> Result<i32, String> {
@@ -62,7 +86,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         return print(
             arguments,
             &Lang::elaborate(&sources, "fit.aic", Options::default(), false),
-            &Design::default(),
+            None,
         );
     }
     let target = single_target(arguments.design.as_deref())
@@ -81,7 +105,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         check::report(&[(target, compilation)], &arguments.common)?;
         return Ok(1);
     }
-    print(arguments, &lang, &compilation.design)
+    print(arguments, &lang, Some(&compilation))
 }
 
 /// Parses a context length. As in vLLM, `k` means 1,000 and `K` means 1,024.
@@ -112,7 +136,7 @@ fn unknown(kind: &str, name: &str, known: Vec<&str>) -> String {
     }
 }
 
-fn print(arguments: &Arguments, lang: &Lang, design: &Design) -> Result<i32, String> {
+fn print(arguments: &Arguments, lang: &Lang, c: Option<&Compilation>) -> Result<i32, String> {
     let (models, gpus) = models_and_gpus(lang);
     let model = find_model(&arguments.model, &models, lang)?;
 
@@ -126,8 +150,18 @@ fn print(arguments: &Arguments, lang: &Lang, design: &Design) -> Result<i32, Str
     let model = LanguageModel { context: arguments.context.unwrap_or(model.context), ..model };
 
     let tables = match &arguments.gpu {
-        Some(name) => vec![table(&model, find_gpu(name, &gpus)?, 8, i64::MAX)],
-        None => pool_tables(&model, design),
+        Some(name) => {
+            // Without a server, it is unknown whether bridges link the cards.
+            let gpu = find_gpu(name, &gpus)?;
+            let is_linked = |count| count == 1 || gpu.form_factor != Some(FormFactor::Pcie);
+            vec![table(&model, gpu, 8, i64::MAX).with_speeds(
+                &model,
+                gpu,
+                arguments.load(),
+                is_linked,
+            )]
+        }
+        None => c.map_or(Vec::new(), |c| pool_tables(&model, c, arguments.load())),
     };
     if tables.is_empty() {
         return Err("the design has no pool with whole GPUs; use `--gpu`".into());
@@ -208,7 +242,8 @@ fn checkpoint(path: &Path) -> Result<Option<LanguageModel>, String> {
     Ok(Some(LanguageModel { hub: path.display().to_string(), ..model }))
 }
 
-fn pool_tables(model: &LanguageModel, design: &Design) -> Vec<Table> {
+fn pool_tables(model: &LanguageModel, c: &Compilation, load: Option<Load>) -> Vec<Table> {
+    let design = &c.design;
     let mut tables = Vec::new();
     for pool in design.pools.iter().filter(|pool| {
         pool.gpu.as_ref().is_some_and(|gpu| gpu.mig.is_none() && gpu.partition.is_none())
@@ -230,9 +265,11 @@ fn pool_tables(model: &LanguageModel, design: &Design) -> Vec<Table> {
                     system.gpu_model().is_some_and(|other| other.name == gpu.name)
                 });
             let counts = systems.map(|system| system.gpus().count() as i64);
+            let is_linked = |count| are_linked(design, &c.topology, pool, gpu, count);
+            let sizes = table(model, gpu, counts.clone().max().unwrap_or(1), counts.sum());
             tables.push(Table {
                 pool: Some(pool.name.clone()),
-                ..table(model, gpu, counts.clone().max().unwrap_or(1), counts.sum())
+                ..sizes.with_speeds(model, gpu, load, is_linked)
             });
         }
     }
@@ -258,6 +295,7 @@ fn table(model: &LanguageModel, gpu: &Gpu, per_node: i64, total: i64) -> Table {
             Verdict::TooLarge => "no",
         };
         sizes.push(Row {
+            speed: None,
             gpus,
             tensor: size.tensor,
             pipeline: size.pipeline,
@@ -274,6 +312,46 @@ fn table(model: &LanguageModel, gpu: &Gpu, per_node: i64, total: i64) -> Table {
 }
 
 impl Table {
+    fn with_speeds(
+        mut self,
+        model: &LanguageModel,
+        gpu: &Gpu,
+        load: Option<Load>,
+        is_linked: impl Fn(i64) -> bool,
+    ) -> Self {
+        let Some(load) = load else { return self };
+        let one_gpu = Serving::new(model, visible_memory(gpu, None));
+
+        for row in self.sizes.iter_mut().filter(|row| row.fits != "no") {
+            let serving = Serving { tensor: row.tensor, pipeline: row.pipeline, ..one_gpu };
+            let servers = Servers { serving, gpu, replicas: 1, most_running: None };
+            row.speed = Some(if is_linked(row.tensor) {
+                servers.speed(load)
+            } else {
+                Err(OVER_PCIE.into())
+            });
+        }
+        self
+    }
+
+    fn speeds_text(&self) -> String {
+        let mut out = String::new();
+        let mut common: Option<Vec<String>> = None;
+        for row in &self.sizes {
+            let Some(speed) = &row.speed else { continue };
+            out += &format!("\n{:>6}  {}", row.gpus, serving::summary(speed));
+            if let Ok(estimate) = speed {
+                let own = &estimate.assumptions;
+                common.get_or_insert_with(|| own.clone()).retain(|text| own.contains(text));
+            }
+        }
+        if out.is_empty() {
+            return out;
+        }
+
+        out.extend(common.into_iter().flatten().map(|text| format!("\n  {text}")));
+        format!("\n\n  GPUs  speed of one replica{out}")
+    }
     fn text(&self) -> String {
         let mut out = format!("\n{}", self.gpu);
         out.extend(self.pool.iter().map(|pool| format!(" in pool `{pool}`")));
@@ -299,6 +377,6 @@ impl Table {
                 row.shorter_context.map(|tokens| format!(" (fits with --context {tokens})")),
             );
         }
-        out
+        out + &self.speeds_text()
     }
 }

@@ -31,7 +31,7 @@ fn model_verdict(
     Some(if is_too_old { Verdict::TooLarge } else { serving.verdict() })
 }
 
-fn words(workload: &Workload) -> Vec<&str> {
+pub(crate) fn words(workload: &Workload) -> Vec<&str> {
     workload.command.iter().chain(&workload.args).flat_map(|word| word.split(['=', ' '])).collect()
 }
 

@@ -36,6 +36,8 @@ shape! {
         optional power: Power, "Maximum power.";
         #[serde(skip)]
         optional architecture: OwnWord, "GPU architecture.";
+        #[serde(skip)]
+        optional memory_bandwidth: Rate, "Memory bandwidth.";
         default product_label: Texts = "[]", "Values of the `nvidia.com/gpu.product` node label.";
         default shared_memory: Bool = "false", "Whether the GPU uses host memory. If so, a \
             workload's `gpu { memory }` is added to the memory request of its pods.";
@@ -51,7 +53,6 @@ shape! {
     }
     rows [fact_group(&Xgmi::SHAPE), fact_group(&C2C), fact_group(&Pcie::SHAPE)]
     facts {
-        memory_bandwidth: RATE, "Memory bandwidth.";
         partition_modes: CUSTOM_WORDS, "Supported compute partition modes (AMD).";
         memory_modes: CUSTOM_WORDS, "Supported memory partition modes (AMD).";
     }
@@ -90,10 +91,12 @@ shape! {
     #[derive(Eq)]
     PeakRates = "flops", "Peak compute rates without sparsity." {
         optional bf16: Flops, "Peak BF16 rate.";
+        #[serde(skip)]
+        optional fp8: Flops, "Peak FP8 rate.";
+        #[serde(skip)]
+        optional fp4: Flops, "Peak FP4 rate.";
     }
     facts {
-        fp8: FLOPS, "Peak FP8 rate.";
-        fp4: FLOPS, "Peak FP4 rate.";
         tf32: FLOPS, "Peak TF32 rate.";
     }
 }

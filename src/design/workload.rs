@@ -287,11 +287,28 @@ shape! {
         many autoscale: Autoscale;
         named roles: Role;
         once kv_transfer: KvTransfer;
+        once load: Load;
     }
     last [once::<Disruption>()]
+    computed {
+        time_per_token: crate::schema::TIME, "Estimated mean time per output token of a request, \
+            including waiting. It needs `load`.";
+        tokens_per_second: crate::schema::Type::Int, "Estimated output rate of all replicas.";
+    }
     own {
         /// The fields common to `inference` and `service` workloads.
         served: Served = |s| Served::read(s);
+    }
+}
+
+shape! {
+    #[derive(Copy)]
+    #[non_exhaustive]
+    Load = "load", "The load for which to estimate a model server's speed. It does not affect the \
+        manifests." {
+        required requests: Int, "Number of concurrent requests to all replicas.", in 1..=MOST;
+        required input: Int, "Mean number of input tokens per request.", in 1..=MOST;
+        required output: Int, "Mean number of output tokens per request.", in 1..=MOST;
     }
 }
 

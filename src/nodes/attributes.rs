@@ -135,7 +135,10 @@ impl Attributes for PlanAttributes {
         let planned = match kind {
             "fabric" => self.fabric(Id::new(index), element, name),
             "storage" => self.storage(Id::new(index), name),
-            "workload" => self.training(self.design.workloads.get(Id::new(index))?, name),
+            "workload" => match self.design.workloads.get(Id::new(index))? {
+                server if server.inference().is_some() => self.serving(server, name),
+                job => self.training(job, name),
+            },
             "rack" => self.rack(Id::new(index), name),
             "host" if name == "bmc_network" => {
                 Some(Attribute::Value(Value::Bool(self.has_bmc_address(Id::new(index)))))
@@ -179,6 +182,21 @@ impl PlanAttributes {
             .or_else(|| metric(plan, name))
             .or_else(|| cables(plan, name))
             .or_else(|| self.loss(id, name))
+    }
+
+    fn serving(&self, workload: &Workload, name: &str) -> Option<Attribute> {
+        let speed = crate::simulate::serving::of_workload(&self.design, &self.topology, workload);
+        match (name, speed.unwrap_or(Err("it declares no `load`".into()))) {
+            ("time_per_token", Ok(speed)) => {
+                let ticks = (speed.time_per_token_s * 1e4).ceil() as i64;
+                quantity(Rational::new(ticks.into(), 10_000), Dimension::Time)
+            }
+            ("tokens_per_second", Ok(speed)) => int(speed.tokens_per_second),
+            ("time_per_token?" | "tokens_per_second?", Err(reason)) => {
+                text(&format!("the speed of workload {} ({reason})", workload.name))
+            }
+            _ => None,
+        }
     }
 
     fn training(&self, workload: &Workload, name: &str) -> Option<Attribute> {

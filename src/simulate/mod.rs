@@ -6,6 +6,7 @@ pub(crate) mod failures;
 pub mod placement;
 pub mod queues;
 pub(crate) mod ranks;
+pub(crate) mod serving;
 pub(crate) mod startup;
 pub(crate) mod topology_manager;
 pub(crate) mod training;

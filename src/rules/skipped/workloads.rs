@@ -28,6 +28,7 @@ pub(super) fn add(cx: &Context, list: &mut List) {
     }
 
     add_training(cx, list);
+    add_loads(cx, list);
     add_objects(cx, list);
 
     let is_installed = cx.design.cluster.has(Existing::Scheduler);
@@ -64,6 +65,16 @@ fn add_training(cx: &Context, list: &mut List) {
                 list.add("AIC1017", &subject, "no fabric connects its hosts")
             }
             Some(_) => {}
+        }
+    }
+}
+
+fn add_loads(cx: &Context, list: &mut List) {
+    for (_, workload, _) in cx.workloads() {
+        if let Some(Err(reason)) =
+            crate::simulate::serving::of_workload(cx.design, cx.topology, workload)
+        {
+            list.add("AIC1033", &workload.subject(), &reason);
         }
     }
 }

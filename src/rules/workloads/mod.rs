@@ -28,8 +28,10 @@ pub(super) mod step_time;
 pub(super) mod stranded_gpus;
 pub(super) mod tensor_parallel_exceeds_nvlink;
 pub(super) mod training_state_too_large;
+mod uneven_batch;
 pub(super) mod unexpanded_variable;
 pub(super) mod unschedulable_pods;
+mod unserved_load;
 pub(super) mod unsupported_training_kind;
 
 use std::collections::BTreeSet;
@@ -76,6 +78,8 @@ pub static RULES: &[&Rule] = &[
     &server_settings::RULE,
     &evictions_use_restarts::RULE,
     &autoscaler_without_metric::RULE,
+    &uneven_batch::RULE,
+    &unserved_load::RULE,
 ];
 /// Identical pods that cannot be scheduled while all other workloads run.
 struct Unplaced<'a> {

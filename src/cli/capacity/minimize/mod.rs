@@ -213,6 +213,7 @@ fn print_answer(trials: &Trials, parameters: &[Parameter], is_json: bool) -> Res
             "parameters": parameters,
             "roles": super::roles::json(&c),
             "training": super::roles::training_json(&c),
+            "serving": super::serving::json(&c),
             "assumptions": assumptions(&c),
             "remarks": remarks,
             "totals": Totals::of(&c),
@@ -228,6 +229,7 @@ fn print_answer(trials: &Trials, parameters: &[Parameter], is_json: bool) -> Res
         lines.extend(ruled_out_by.is_empty().then(|| "  nothing needs more".into()));
     }
     lines.extend(super::roles::training_lines(&c));
+    lines.extend(super::serving::lines(&c));
     lines.extend(assumptions(&c).iter().map(|text| format!("\n{text}")));
     lines.push(String::new());
     lines.extend(remarks);
