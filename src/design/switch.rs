@@ -24,6 +24,9 @@ shape! {
     own {
         /// The model name.
         name: String = S::name;
+        /// The name of the model that this one extends.
+        #[serde(skip)]
+        base: Option<String> = S::base;
         /// Whether the switch has a dedicated management port.
         management_port: bool = |s| s.groups("port").iter().any(|port| port.label() == "mgmt");
         /// The model that has the cages which this one had before version 0.6, if they differ.

@@ -34,6 +34,9 @@ shape! {
     own {
         /// The model name.
         name: String = S::name;
+        /// The name of the system that this one extends.
+        #[serde(skip)]
+        base: Option<String> = S::base;
         /// The devices in the system.
         devices: Vec<Device> = |_| Vec::new();
         /// The links between the devices.

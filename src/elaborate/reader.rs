@@ -227,6 +227,10 @@ impl Source for Reader<'_, '_> {
         )
     }
 
+    fn base(&self) -> Option<String> {
+        Some(self.product?.base.get()?.to_string())
+    }
+
     fn written_name(&self) -> String {
         self.declared.map_or_else(String::new, |(object, _)| object.name.to_string())
     }

@@ -71,10 +71,14 @@ impl Lang<'_> {
             return self.poison(fault::product_with_count(declaration, count));
         }
         let Ok(base) = self.product_model(block, shape.name, env) else { return Value::Poison };
-        let mut layers = base.map_or_else(Vec::new, |base| base.layers.clone());
+        let mut layers = base.as_ref().map_or_else(Vec::new, |base| base.layers.clone());
         layers.push((items_of(block), env.clone()));
         let (name, docs) = (name.clone(), docs.clone());
-        Value::Product(self.make_product(shape, name, block.head, docs, layers))
+        let product = self.make_product(shape, name, block.head, docs, layers);
+        if let Some(base) = base {
+            product.base.get_or_init(|| base.name.clone());
+        }
+        Value::Product(product)
     }
 
     pub(super) fn make_product(
@@ -92,7 +96,7 @@ impl Lang<'_> {
         }
         let path = format!("{}.{name}", kind.name);
         let node = self.node(Node::empty(kind, span, path.into()), None, &entries);
-        Rc::new(Product { kind, name, span, docs, layers, node, parts })
+        Rc::new(Product { kind, name, span, docs, base: Default::default(), layers, node, parts })
     }
 
     /// Flattens the items of a product and its models. A system's items can refer to its devices.

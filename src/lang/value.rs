@@ -486,6 +486,8 @@ pub struct Product {
     pub span: Span,
     /// The doc comment lines.
     pub docs: Vec<String>,
+    /// The name of the product that the declaration extends.
+    pub base: std::cell::OnceCell<Rc<str>>,
     /// The inherited bodies, followed by the product's body.
     pub layers: Vec<Layer>,
     /// The merged fields.

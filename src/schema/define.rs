@@ -131,6 +131,10 @@ pub trait Source: Sized {
     fn model(&self) -> Option<&'static str>;
     /// The declaration's name in the bundle.
     fn name(&self) -> String;
+    /// The name of the product that a product extends.
+    fn base(&self) -> Option<String> {
+        None
+    }
     /// The declaration's name in the source.
     fn written_name(&self) -> String;
     /// The source locations of the declaration and its fields.

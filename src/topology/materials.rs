@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use super::Topology;
 use super::fabric::Medium;
 use crate::base::Table;
+use crate::design::parts::ServerParts;
 use crate::design::{Design, System};
 
 /// Part classes, in the order of the bill of materials.
@@ -63,6 +64,9 @@ pub struct Material {
     pub part: Option<String>,
     /// The quantity.
     pub count: usize,
+    /// For servers and switches: the model that the design's own model extends.
+    pub(crate) base: Option<String>,
+    pub(crate) parts: Option<Box<ServerParts>>,
 }
 
 impl Material {
@@ -75,6 +79,8 @@ impl Material {
             side: "",
             part: part.cloned(),
             count: 0,
+            base: None,
+            parts: None,
         }
     }
 
@@ -104,6 +110,20 @@ pub fn list(design: &Design, topology: &Topology) -> Vec<Material> {
     bill.lines.into_iter().map(|(line, count)| Material { count, ..line }).collect()
 }
 
+/// Counts the links to the site by their description. The design does not know their far ends.
+pub(crate) fn site_uplinks(design: &Design, topology: &Topology) -> BTreeMap<String, u64> {
+    let mut counts = BTreeMap::new();
+    for (id, fabric) in design.fabrics.with_ids() {
+        for exit in super::graph::site_exits(design, topology, id) {
+            let (rate, switch) =
+                (super::ports::gbps(exit.rate), &topology.switches[exit.leaf].model.name);
+            let text = format!("{rate}G link from {switch} of fabric {} to the site", fabric.name);
+            *counts.entry(text).or_default() += exit.links;
+        }
+    }
+    counts
+}
+
 fn racks(design: &Design, bill: &mut Bill) {
     for rack in &design.racks {
         bill.add(Material::new(Class::Rack, format!("{}U", rack.height), None), 1);
@@ -118,7 +138,10 @@ fn racks(design: &Design, bill: &mut Bill) {
 fn systems(design: &Design, bill: &mut Bill) {
     let counts = count_hosts(design);
     for (system, count) in design.systems.iter().zip(counts).filter(|(_, count)| *count > 0) {
-        bill.add(Material::new(Class::System, &system.name, system.product.part.as_ref()), count);
+        let base = Some(system.base.as_ref().unwrap_or(&system.name).clone());
+        let parts = Some(ServerParts::of(system).into());
+        let line = Material::new(Class::System, &system.name, system.product.part.as_ref());
+        bill.add(Material { base, parts, ..line }, count);
         for (_, gpu) in system.gpus() {
             bill.add(Material::new(Class::Gpu, &gpu.name, None), count);
         }
@@ -131,7 +154,8 @@ fn systems(design: &Design, bill: &mut Bill) {
 fn switches(design: &Design, topology: &Topology, bill: &mut Bill) {
     let planned = topology.switches.iter().map(|switch| &switch.model);
     for model in planned.chain(design.rack_switches.iter().map(|switch| &switch.model)) {
-        bill.add(Material::new(Class::Switch, &model.name, model.product.part.as_ref()), 1);
+        let line = Material::new(Class::Switch, &model.name, model.product.part.as_ref());
+        bill.add(Material { base: model.base.clone(), ..line }, 1);
     }
 }
 

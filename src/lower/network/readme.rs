@@ -144,7 +144,11 @@ fn worst_switch_loss(c: &Compilation, fabric: FabricId) -> String {
 
 const ORDER_OF_WORK: &str = "\n## Installation steps\n\n1. Order the parts in `bom.csv`. Cable \
     lengths include the run up to the tray, along the row and down, plus the fabric's slack. If \
-    `part` is empty, you can use any product of that kind. `links.csv` says which plug goes into \
+    `part` is empty, order by the other columns. The `gpu` and `nic` rows are included in the \
+    servers. Each `uplink` needs a cable and modules that suit your own switch. The list excludes \
+    PDUs that no rack declares, power cords, rails, cooling, patch panels, external storage and \
+    its switch ports, spares, licenses and support. \
+    `links.csv` says which plug goes into \
     which cage.\n2. PLACES\n3. Connect the cables in \
     `cables.csv`. Each row is one link and gives the device, rack, unit and port of both ends. \
     Rows with the same `label` are one physical cable: a breakout cable or a twin-port cable. Sort \

@@ -518,11 +518,22 @@ fn trunk_end(
 
 /// Writes the bill of materials, `network/bom.csv`.
 pub fn materials(c: &Compilation, out: &mut dyn Write) -> io::Result<()> {
-    let mut rows = Rows::new(out, "class,model,medium,length_m,side,part,count");
+    let header = "class,model,medium,length_m,side,part,count,base,cpus,memory,gpus,nics,disks";
+    let mut rows = Rows::new(out, header);
     for line in c.topology.materials(&c.design) {
         product(line, &mut rows);
         rows.comma().cell(&no_formula(line.part.as_deref().unwrap_or("")));
-        rows.comma().number(line.count as u32).end()?;
+        rows.comma().number(line.count as u32);
+
+        rows.comma().cell(line.base.as_deref().unwrap_or_default());
+        for (_, parts) in line.parts.clone().unwrap_or_default().by_name() {
+            rows.comma().cell(parts);
+        }
+        rows.end()?;
+    }
+
+    for (link, count) in crate::topology::materials::site_uplinks(&c.design, &c.topology) {
+        rows.text("uplink,").cell(&link).text(",,,,,").number(count as u32).text(",,,,,,").end()?;
     }
     rows.flush()
 }

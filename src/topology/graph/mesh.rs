@@ -49,8 +49,8 @@ pub(crate) struct Exit {
     pub leaf: SwitchId,
     /// The link and its far switch. `None` for uplinks to the site.
     far: Option<(u32, SwitchId)>,
-    links: u64,
-    rate: Mbps,
+    pub links: u64,
+    pub rate: Mbps,
 }
 
 impl Exit {
@@ -398,7 +398,7 @@ impl Mesh {
 }
 
 /// Only the first leaf pair of an EVPN fabric connects to the site.
-fn site_exits(design: &Design, topology: &Topology, id: FabricId) -> Vec<Exit> {
+pub(crate) fn site_exits(design: &Design, topology: &Topology, id: FabricId) -> Vec<Exit> {
     let (fabric, switches) = (&design.fabrics[id], topology.fabrics[id].switches);
     let uplink = fabric.uplink.as_ref().filter(|up| up.fabric.is_none() && up.links > 0);
     let is_spare = |leaf| {

@@ -23,6 +23,7 @@ use super::fabric::SwitchId;
 use super::{End, Topology, addresses, is_management};
 use crate::base::Table;
 use crate::design::{Design, Fabric, FabricId, FabricWord, HostId, NetworkId};
+pub(super) use mesh::site_exits;
 
 /// The parts of the graph that are built on first use.
 #[derive(Debug, Default)]

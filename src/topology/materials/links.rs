@@ -129,6 +129,15 @@ fn count_cages(design: &Design, topology: &Topology, groups: &Groups) -> Vec<[us
     counts
 }
 
+/// A module with parallel fibres serves any split of its lanes, such as 800G or 4 × 200G.
+fn carries(product: &TransceiverModel, group: &Group, links: u32) -> bool {
+    let (ports, links) = (product.links, i64::from(links));
+    let pairs = group.solution.map_or(0, |solution| i64::from(solution.standard.pairs));
+
+    ports * i64::from(mbps(product.rate)) == links * i64::from(group.rate)
+        && (ports == links || ports * i64::from(PAIRS) == links * pairs)
+}
+
 /// The module at one end of a group's links, if they need one.
 fn transceiver(design: &Design, group: &Group, end: usize) -> Option<Material> {
     let (socket, form) = (group.ends[end], group.plugs()[end].form);
@@ -140,8 +149,8 @@ fn transceiver(design: &Design, group: &Group, end: usize) -> Option<Material> {
 
     let top = if socket.is_host { TransceiverTop::Flat } else { TransceiverTop::Finned };
     let fits = |product: &&TransceiverModel| {
-        (Some(&*product.cage), product.links, mbps(product.rate))
-            == (form, socket.links.into(), group.rate)
+        Some(&*product.cage) == form
+            && carries(product, group, socket.links)
             && product.top.is_none_or(|own| own == top)
             && group.medium == Medium::Fibre
             && group
