@@ -6,6 +6,8 @@
 //! runs `cp -r` and reads the peak memory from `/proc`.
 #![allow(clippy::disallowed_methods, reason = "the benchmark writes files and starts programs")]
 
+#[path = "../tests/common/briefs.rs"]
+mod briefs;
 mod designs;
 mod process;
 
@@ -51,6 +53,7 @@ fn main() {
         sizes.push(hosts);
     }
 
+    searches();
     sizing_and_queues();
     errors();
     for hosts in if sizes.is_empty() { vec![32, 1000, 12_500, 125_000] } else { sizes } {
@@ -168,6 +171,33 @@ fn speed(root: &Path, hosts: usize) {
 fn median_of_runs(dir: &Path, line: &str) -> f64 {
     let mut times = [(); 3].map(|()| run(dir, line));
     *times.select_nth_unstable_by(1, f64::total_cmp).1
+}
+
+/// The searches of the buyers' briefs, and three that have no answer.
+fn searches() {
+    let root = tempfile::tempdir().expect("failed to create a temporary directory");
+    let measure = |name: &str, design: &str, command: &str, has_answer: bool| {
+        write(&root.path().join("cluster.aic"), design);
+        let started = Instant::now();
+        let status = start(root.path(), command).wait().expect("failed to wait for the command");
+
+        assert_eq!(status.code(), Some(i32::from(!has_answer)), "{name}");
+        println!("{:9.1} ms  search: {name}", started.elapsed().as_secs_f64() * 1e3);
+    };
+
+    for name in ["roce", "amd", "racks-17kw", "small", "experts-b200", "nfs", "serving"] {
+        let brief = briefs::Brief::read(name);
+        measure(name, &brief.design, &brief.command, true);
+    }
+
+    let briefs::Brief { design, command } = briefs::Brief::read("roce");
+    let invalid = design.replace(": training {", ": training { labels = { \"a b\" = \"c\" }");
+    measure("an unrelated error", &invalid, &command, false);
+    measure("an impossible deadline", &design, &format!("{command} --set days=1"), false);
+
+    let briefs::Brief { design, command } = briefs::Brief::read("serving");
+    let too_fast = format!("{design}\nassert chat.time_per_token <= 1ms\n");
+    measure("an impossible time per token", &too_fast, &command, false);
 }
 
 /// The search of the planning guide, and the review of designs with many queues.

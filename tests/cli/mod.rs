@@ -1,5 +1,6 @@
 //! The command line.
 
+mod briefs;
 pub mod commands;
 mod fixes;
 pub mod new_user;

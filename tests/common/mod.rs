@@ -1,5 +1,6 @@
 //! Shared test helpers.
 
+pub mod briefs;
 pub mod bundle;
 pub mod schemas;
 

@@ -268,7 +268,7 @@ fn suggestions_for_queues_requests_and_racks_need_one_step() {
     for edits in [
         &[("cpu        = 96", "cpu = 960")][..],
         &[("memory     = 1TiB", "memory = 4TiB")],
-        &[("power  = 30kW", "power = 10kW")],
+        &[("rack_power column = index", "10kW, column = index")],
         &[("nodes      = job_hosts", "nodes = job_hosts, pool = gpus")],
         &[("{ replicas = 3 }", "{ replicas = 1 }")],
     ] {

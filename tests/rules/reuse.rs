@@ -54,7 +54,7 @@ fn skipped_rules_do_not_depend_on_workloads() {
 #[test]
 fn a_changed_plan_runs_every_rule_again() {
     let before = compile(&example("production"), None);
-    let files = with_edits(&example("production"), &[("power  = 44kW", "power = 4kW")]);
+    let files = with_edits(&example("production"), &[("power  = rack_power", "power = 4kW")]);
     let after = compile(&files, Some(&before));
 
     assert_eq!(after.counters.rules, before.counters.rules);

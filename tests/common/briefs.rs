@@ -1,0 +1,32 @@
+//! Reads the buyers' briefs. Each has a search command, and edits of the template `production`.
+
+pub struct Brief {
+    pub command: String,
+    pub design: String,
+}
+
+impl Brief {
+    pub fn read(name: &str) -> Self {
+        let path = format!("{}/tests/data/briefs/{name}.txt", env!("CARGO_MANIFEST_DIR"));
+        let text = std::fs::read_to_string(path).unwrap();
+        let lines = Vec::from_iter(text.lines().filter(|line| line.starts_with(['-', '+'])));
+
+        let mut design = include_str!("../../examples/production/cluster.aic").to_owned();
+        let mut edited_lines = 0;
+        for edit in lines.chunk_by(|a, b| a.starts_with('-') || b.starts_with('+')) {
+            let [old, new] = ['-', '+'].map(|sign| {
+                let own = edit.iter().filter(|line| line.starts_with(sign));
+                Vec::from_iter(own.map(|line| line.get(2..).unwrap_or_default()))
+            });
+            edited_lines += old.len().max(new.len());
+
+            let words = old.iter().flat_map(|line| line.split_whitespace()).map(regex::escape);
+            let pattern = regex::Regex::new(&Vec::from_iter(words).join(r"\s+")).unwrap();
+            let found = pattern.find(&design).unwrap_or_else(|| panic!("{name}: no {old:?}"));
+            design.replace_range(found.range(), &new.join("\n"));
+        }
+
+        assert!(edited_lines <= 10, "{name} edits {edited_lines} lines");
+        Self { command: text.lines().next().unwrap().trim_start_matches("$ ").into(), design }
+    }
+}
