@@ -28,7 +28,7 @@ pub struct Lock {
     pub rails: LockedRails,
 }
 
-/// The generations of defaults that affect a bundle. docs/growth.md lists the changes in each.
+/// The generations of defaults that affect a bundle. docs/upgrading.md lists their changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Defaults {
     /// The defaults of the first release.
@@ -111,6 +111,9 @@ impl Defaults {
 
     /// Assertions count the time that ranks wait if they do not divide the batch.
     pub(crate) const WHOLE_SEQUENCES: Self = Self::Fifth;
+
+    /// The memory limits of controllers grow with the number of nodes.
+    pub(crate) const SIZED_CONTROLLERS: Self = Self::Fifth;
 
     /// The generation used for a design without a lock file.
     pub const NEWEST: Self = Self::Fifth;

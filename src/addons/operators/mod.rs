@@ -16,6 +16,7 @@ mod kai;
 mod kata;
 pub mod kueue;
 mod lws;
+mod memory;
 mod multus;
 mod network_operator;
 mod node_feature_discovery;
@@ -135,7 +136,11 @@ impl Operator {
 
     /// The Helm values, and the reasons for them.
     pub fn configure(&self, c: &Context) -> (Value, &'static [(&'static str, &'static str)]) {
-        let Some(driver) = self.driver else { return ((self.values)(c), (self.reasons)(c)) };
+        let Some(driver) = self.driver else {
+            let mut values = (self.values)(c);
+            memory::raise_limits(c.design, self.chart, &mut values);
+            return (values, (self.reasons)(c));
+        };
         let taints = c.nodes.taints.iter().flatten();
         let nodes = DriverNodes {
             tolerations: json!(all_tolerations(c)),
