@@ -175,7 +175,7 @@ impl Lang<'_> {
             None => self.poison(error(
                 format!("`{text}` is not a valid {}", ty.text()),
                 at,
-                "correct the cell",
+                cell_help(text),
             )),
         }
     }
@@ -268,7 +268,7 @@ impl Lang<'_> {
         let (Value::Text(text), Some(at)) = (&value, self.cell(&value)) else { return value };
         match literal(text, at) {
             Some(literal) => self.eval(&literal, env, None),
-            None => self.poison(error(format!("`{text}` is not a number"), at, "correct the cell")),
+            None => self.poison(error(format!("`{text}` is not a number"), at, cell_help(text))),
         }
     }
 }
@@ -286,4 +286,12 @@ fn literal(cell: &str, at: Span) -> Option<Expr> {
         _ => false,
     };
     is_known.then_some(Expr { span: at, ..parsed })
+}
+
+fn cell_help(text: &str) -> &'static str {
+    if text.contains(',') {
+        "write a decimal point, and no thousands separator"
+    } else {
+        "correct the cell"
+    }
 }

@@ -65,7 +65,8 @@ struct Map {
 #[derive(Deserialize)]
 struct Plan {
     format: u32,
-    defaults: Option<u8>,
+    #[serde(default = "first_generation")]
+    defaults: u8,
     hosts: Vec<Host>,
     #[serde(default)]
     appliances: Vec<Host>,
@@ -73,6 +74,11 @@ struct Plan {
     rail_networks: Vec<RailNetwork>,
     #[serde(default)]
     rail_layouts: Vec<RailLayout>,
+}
+
+/// A plan does not record the first generation.
+fn first_generation() -> u8 {
+    1
 }
 
 #[derive(Deserialize)]
@@ -95,7 +101,7 @@ impl Default for Plan {
     fn default() -> Self {
         Self {
             format: Self::FORMAT,
-            defaults: None,
+            defaults: first_generation(),
             hosts: Vec::new(),
             appliances: Vec::new(),
             rail_networks: Vec::new(),
@@ -136,8 +142,7 @@ impl Plan {
             return Err(unknown(format!("format {}", self.format)));
         }
 
-        // The first generation is not recorded.
-        let number = self.defaults.unwrap_or(1);
+        let number = self.defaults;
         Defaults::of(number).ok_or_else(|| unknown(format!("defaults generation {number}")))
     }
 }

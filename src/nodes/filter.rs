@@ -44,7 +44,9 @@ pub(crate) trait NodeFilter {
     fn match_terms(&self, terms: &[Arc<Node>]) -> bool {
         terms.is_empty()
             || terms.iter().any(|term| {
-                term.all("matchExpressions.*").all(|expression| self.match_label(expression))
+                // An empty term matches no node.
+                term.all("matchExpressions.*").chain(term.all("matchFields.*")).next().is_some()
+                    && term.all("matchExpressions.*").all(|expression| self.match_label(expression))
                     && term.all("matchFields.*").all(|expression| self.match_name(expression))
             })
     }

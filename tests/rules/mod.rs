@@ -17,5 +17,6 @@ pub mod scope;
 mod servers;
 pub mod shared_scheduling;
 mod silent_settings;
+mod small_faults;
 pub mod spellings;
 mod suggestions;

@@ -2,8 +2,8 @@ use std::collections::BTreeSet;
 
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{
-    Existing, Pool, PoolId, PoolRole, Provisioner, Raid, Storage, StorageWord, Volume, VolumeId,
-    WorkloadWord, group_hosts,
+    Distribution, Existing, Pool, PoolId, PoolRole, Provisioner, Raid, Storage, StorageWord,
+    TrainingForm, Volume, VolumeId, Workload, WorkloadWord, group_hosts,
 };
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 
@@ -36,6 +36,8 @@ fn check(cx: &Context, report: &mut Report) {
     check_manifests(cx, report);
     check_file_names(cx, report);
     report.extend(check_etcd(cx));
+    report.extend(check_encryption(cx));
+    report.extend(cx.workloads().filter_map(|(_, workload, _)| check_mpi_variables(workload)));
 }
 
 fn omitted(at: Span, message: impl Into<String>, help: &str) -> Option<Diagnostic> {
@@ -181,6 +183,29 @@ fn check_file_names(cx: &Context, report: &mut Report) {
         let message = "the bundle's own kustomization.yaml replaces the file of this declaration";
         report.extend(omitted(at, message, "use another name"));
     }
+}
+
+fn check_encryption(cx: &Context) -> Option<Diagnostic> {
+    let cluster = &cx.design.cluster;
+    if cluster.encryption || cluster.distribution != Distribution::Rke2 {
+        return None;
+    }
+
+    let message = "`encryption = false` has no effect, because RKE2 always encrypts Secrets";
+    omitted(cluster.at.set("security.encryption")?, message, "remove the field")
+}
+
+/// The launcher forwards variables by name, and the keys of a whole Secret are unknown.
+fn check_mpi_variables(workload: &Workload) -> Option<Diagnostic> {
+    workload.training().filter(|job| job.form == TrainingForm::Mpijob && workload.nodes > 1)?;
+    let (_, data) =
+        workload.data_refs().find(|(_, data)| data.env.is_empty() && data.path.is_none())?;
+
+    let message = format!(
+        "the MPI ranks of workload `{}` do not get the variables of `{}`",
+        workload.name, data.name
+    );
+    omitted(workload.at.head, message, "list each variable in its `env`, or set its `path`")
 }
 
 fn check_etcd(cx: &Context) -> Option<Diagnostic> {

@@ -63,6 +63,7 @@ impl Parser<'_> {
         let right = self.binary_expression(operator.precedence())?;
         if operator.compares() && is_comparison(&left) {
             self.diagnostics.push(second_comparison(span));
+            return Some(left);
         }
         let start = self.start_of(&left);
         Some(self.make_expr(start, ExprKind::Binary(operator, left, right, span)))

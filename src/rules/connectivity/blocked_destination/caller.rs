@@ -109,7 +109,11 @@ impl Caller<'_> {
         let suffix = format!(".svc.{}", self.cx.design.cluster.domain);
         let qualified = name.strip_suffix(".svc").or(name.strip_suffix(&suffix));
         // A short name without a port or a scheme can be a file or a Python module.
-        if qualified.is_none() && mention.port.is_none() && mention.path.is_none() {
+        if qualified.is_none()
+            && mention.port.is_none()
+            && mention.path.is_none()
+            && !mention.is_host
+        {
             return None;
         }
 

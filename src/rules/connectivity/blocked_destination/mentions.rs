@@ -10,6 +10,8 @@ use crate::design::Workload;
 /// A word that may name a server.
 pub(super) struct Mention {
     pub host: Target,
+    /// Whether the name of its variable says that the word is a host.
+    pub is_host: bool,
     pub port: Option<u16>,
     /// The path of a URL. `None` for a word without a scheme, which can also be a file or an image.
     pub path: Option<String>,
@@ -25,29 +27,31 @@ pub(super) enum Target {
 
 pub(super) fn of(workload: &Workload) -> Vec<Mention> {
     let mut mentions = Vec::new();
-    let mut scan = |text: &str, field: &str| {
+    let mut scan = |text: &str, field: &str, is_host: bool| {
         let is_separator = |c: char| c.is_whitespace() || "\"',;=".contains(c);
         for word in text.split(is_separator).filter(|word| word.contains([':', '.'])) {
-            mentions.extend(parse(word, workload.at.field(field)));
+            mentions.extend(
+                parse(word, workload.at.field(field)).map(|found| Mention { is_host, ..found }),
+            );
         }
     };
 
     for (name, value) in &workload.env {
         // This variable lists destinations that a program need not call.
         if !name.eq_ignore_ascii_case("no_proxy") {
-            scan(value, "env");
+            scan(value, "env", name.ends_with("HOST"));
         }
     }
     for word in &workload.args {
-        scan(word, "args");
+        scan(word, "args", false);
     }
     for word in &workload.command {
-        scan(word, "command");
+        scan(word, "command", false);
     }
     for role in workload.roles() {
         let field = format!("role.{}.command", role.name.replace('-', "_"));
         for word in &role.command {
-            scan(word, &field);
+            scan(word, &field, false);
         }
     }
     mentions
@@ -80,5 +84,5 @@ fn parse(word: &str, at: Span) -> Option<Mention> {
 
     let has_user = !url.username().is_empty();
     let path = has_scheme.then(|| url.path().to_owned());
-    Some(Mention { host, port: url.port_or_known_default(), path, has_user, at })
+    Some(Mention { host, port: url.port_or_known_default(), path, has_user, is_host: false, at })
 }

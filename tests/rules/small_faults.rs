@@ -1,0 +1,73 @@
+//! Mistakes that each need only one edit of an example, with the right form beside them.
+
+use crate::common::{
+    aic, build_bundle, checked, directory, documents, example, project, reported, with_edits,
+};
+
+fn messages(name: &str, edit: (&str, &str)) -> String {
+    reported(&checked(&with_edits(&example(name), &[edit]))).join("\n")
+}
+
+#[test]
+fn an_empty_affinity_term_matches_no_node() {
+    let check = |term: &str| {
+        let pod = format!(
+            "apiVersion: v1\nkind: Pod\nmetadata: {{ name: a }}\nspec:\n  \
+            containers: [{{ name: a, image: 'example.com/a:1' }}]\n  \
+            affinity: {{ nodeAffinity: {{ requiredDuringSchedulingIgnoredDuringExecution: \
+            {{ nodeSelectorTerms: [{term}] }} }} }}\n"
+        );
+        let files =
+            directory(&[("cluster.aic", &example("chat")["cluster.aic"]), ("a.yaml", &pod)]);
+        aic(files.path(), &["check", "a.yaml", "--format", "json"]).1.contains("AIC1603")
+    };
+
+    assert!(check("{}"));
+    assert!(!check("{}, { matchExpressions: [{ key: kubernetes.io/os, operator: Exists }] }"));
+}
+
+#[test]
+fn rke2_cannot_turn_off_encryption() {
+    let with = |value| {
+        messages("rke2", ("= rke2", &format!("= rke2, security {{ encryption = {value} }}")))
+    };
+    assert!(with(false).contains("RKE2 always encrypts"), "{}", with(false));
+    assert_eq!(with(true), "");
+}
+
+#[test]
+fn mpi_ranks_need_the_names_of_their_variables() {
+    let with = |rest: &str| {
+        let job = format!("nodes = 4, form = mpijob, secret {{ name = \"hub\"{rest} }}");
+        messages("training", ("nodes = 4", &job))
+    };
+    assert!(with("").contains("MPI ranks"), "{}", with(""));
+    assert!(!with(", env { TOKEN = \"token\" }").contains("MPI ranks"));
+}
+
+#[test]
+fn a_chained_comparison_is_one_error() {
+    let found = reported(&checked(&project(
+        &(example("chat")["cluster.aic"].clone() + "assert 1 < 2 < 3"),
+    )));
+    assert_eq!(found.len(), 1, "{found:?}");
+}
+
+#[test]
+fn the_gpu_operator_gets_the_published_memory_for_300_nodes() {
+    let limit = |hosts: &str| {
+        let design = format!(
+            "use std\ncluster lab {{ kubernetes = \"1.35\", pods {{ cidr = 10.128.0.0/12 }} }}\n\
+            host head : control_plane_1u\nhost gpu[{hosts}] : l40s_2u\n\
+            control_plane {{ hosts = head }}\npool gpus {{ hosts = gpu }}"
+        );
+        let values = documents(
+            &build_bundle(&checked(&project(&design))),
+            "install/gpu-operator/values.yaml",
+        );
+        values[0]["operator"]["resources"]["limits"]["memory"].clone()
+    };
+
+    assert_eq!(limit("300"), "1400Mi");
+    assert!(limit("30").is_null());
+}
