@@ -138,7 +138,7 @@ fn backup_old(backup: &Backup) -> Rule {
     let (last, limit) = (r#"kube_lease_renew_time{lease="aic-backup"}"#, backup.every.whole() * 2);
     alert(
         "EtcdBackupOld".into(),
-        format!("time() - max({last}) > {limit} or absent({last})"),
+        format!("abs(time() - max({last})) > {limit} or absent({last})"),
         "15m",
         "critical",
         format!("No backup has succeeded in twice its interval of {}.", backup.every),
