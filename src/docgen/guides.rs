@@ -54,6 +54,27 @@ pub(crate) const GUIDES: &[Guide] = guides![
     "performance"
 ];
 
+pub(super) const PICTURES: [(&str, &str); 3] = [
+    ("compute.svg", include_str!("../../docs/compute.svg")),
+    ("racks.svg", include_str!("../../docs/racks.svg")),
+    ("system.svg", include_str!("../../docs/system.svg")),
+];
+
+/// The README's group of guides that starts with a page.
+pub(super) fn group_at(page: &str) -> Option<&'static str> {
+    Some(match page.strip_suffix(".html")? {
+        "tour" => "Learn",
+        "planning" => "Design",
+        "install" => "Install",
+        "workloads" => "Use",
+        "review" => "Change",
+        "operations" => "Repair",
+        "commands" => "Look up",
+        "performance" => "Develop",
+        _ => return None,
+    })
+}
+
 impl Guide {
     pub fn title(&self) -> &'static str {
         self.text.lines().next().unwrap_or_default().trim_start_matches("# ")

@@ -72,7 +72,10 @@ pub fn site(design: Option<&Compilation>) -> BTreeMap<String, String> {
     pages.extend(rules::all().map(|rule| rule_page(rule, &links)));
     pages.push(codes(&links));
     pages.extend(stdlib::FILES.iter().map(|(name, text)| library(name, text, &links)));
-    render_site(&pages)
+
+    let mut files = render_site(&pages);
+    files.extend(guides::PICTURES.map(|(path, picture)| (path.to_owned(), picture.to_owned())));
+    files
 }
 
 fn guide(path: &str, title: &str, text: &str, links: &Links) -> Page {
@@ -269,7 +272,15 @@ impl<'a> Menu<'a> {
     /// Renders links to all pages in a menu section.
     fn tile(&self, part: &str) -> String {
         let link = |page: &Page| format!("<a href=\"{}\">{}</a>", page.path, markup(&page.title));
-        let links: Vec<String> = self.pages_of(part).map(link).collect();
-        format!("<h2 id=\"{}\">{part}</h2><p>{}</p>", guides::anchor(part), links.join(" · "))
+        let mut out = format!("<h2 id=\"{}\">{part}</h2>", guides::anchor(part));
+
+        let pages = Vec::from_iter(self.pages_of(part));
+        for group in pages.chunk_by(|_, next| guides::group_at(&next.path).is_none()) {
+            let name = guides::group_at(&group[0].path)
+                .map_or(String::new(), |name| format!("<strong>{name}:</strong> "));
+            let links = Vec::from_iter(group.iter().map(|page| link(page)));
+            out += &format!("<p>{name}{}</p>", links.join(" · "));
+        }
+        out
     }
 }

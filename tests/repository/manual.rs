@@ -85,6 +85,13 @@ impl Reader {
         let printed =
             String::from_utf8(shell.output().map_err(|error| error.to_string())?.stdout).unwrap();
 
+        if let Some((_, picture)) = line.split_once(" -o ").filter(|_| line.ends_with(".svg"))
+            && let Ok(shown) = std::fs::read(format!("docs/{picture}"))
+            && std::fs::read(self.directory.join(picture)).unwrap() != shown
+        {
+            return Err(format!("`{line}` draws another picture than docs/{picture}"));
+        }
+
         let parts = Vec::from_iter(expected.split('…').map(|part| regex::escape(&words(part))));
         let is_same =
             Regex::new(&format!("^{}$", parts.join(".*"))).unwrap().is_match(&words(&printed));
