@@ -48,7 +48,16 @@ impl Changes {
         }
         accepted.settle(&mut design, allowed);
 
-        let problems = new.lock_problem(old).into_iter().chain(accepted.unused_lines());
+        let edited = Some(new.side().texts.altered()).filter(|files| !files.is_empty());
+        let edited = edited.map(|files| {
+            format!(
+                "{} was edited after its build: {}",
+                new.name,
+                crate::base::names::some_of(&files)
+            )
+        });
+        let problems =
+            edited.into_iter().chain(new.lock_problem(old)).chain(accepted.unused_lines());
         warnings.extend(problems.map(|text| format!("warning: {text}")));
         Ok(Self { design, update, warnings, accepted })
     }

@@ -190,27 +190,26 @@ fn is_bundle(folder: &Path) -> bool {
 }
 
 fn read_bundle(c: &Compilation, folder: &Path) -> Result<Lock, String> {
-    let in_folder = |error| format!("{}/{error}", folder.display());
-    let lock = of_bundle(&c.design, &Disk { root: folder.to_owned() }).map_err(in_folder)?;
+    let lock = of_bundle(&c.design, &Disk { root: folder.to_owned() });
+    lock.map_err(|error| format!("{}/{error}", folder.display()))
+}
 
+/// Reads the bundle from which a lock file is written. A build must not refuse an edited bundle in
+/// this way, because it is what repairs one.
+fn recover(c: &Compilation, folder: &Path) -> Result<Lock, String> {
+    let lock = read_bundle(c, folder)?;
+    let name = folder.display();
     let has_assignments = |path: &str| {
         ["plan.json", "network/cables.csv", "network/addresses.csv"].contains(&path)
             || path.starts_with("network/switches/")
     };
-    if let Some(saved) = SavedBundle::open(folder) {
-        saved.require_intact(has_assignments).map_err(in_folder)?;
-    }
-    Ok(lock)
-}
 
-/// Reads the bundle from which a lock file is written.
-fn recover(c: &Compilation, folder: &Path) -> Result<Lock, String> {
-    let lock = read_bundle(c, folder)?;
-    if is_bundle(folder) && SavedBundle::open(folder).is_none_or(|saved| saved.lacks_checksums()) {
-        eprintln!(
-            "warning: {} has no checksums, so it was not checked for edits",
-            folder.display()
-        );
+    let saved = SavedBundle::open(folder);
+    if let Some(saved) = &saved {
+        saved.require_intact(has_assignments).map_err(|error| format!("{name}/{error}"))?;
+    }
+    if is_bundle(folder) && saved.is_none_or(|saved| saved.lacks_checksums()) {
+        eprintln!("warning: {name} has no checksums, so it was not checked for edits");
     }
     Ok(lock)
 }

@@ -67,6 +67,9 @@ impl Rollout<'_> {
         });
         let hosts = self.touched(changes.clone());
 
+        let updated = self.touched(self.changes(&[Stage::Workloads]));
+        let updated_pools = Vec::from_iter(updated.iter().map(|host| &host.pool));
+
         let mut task = Task::new("Partition the GPUs", &changes);
         if !hosts.is_empty() && any_below(&all, "kubernetes/gpu/") {
             task.actions.push(self.apply("kubernetes/gpu"));
@@ -80,7 +83,7 @@ impl Rollout<'_> {
                 ),
                 Action::operate("release-gpus", hosts),
             ];
-            if self.changes(&[Stage::Workloads]).is_empty() {
+            if hosts.iter().all(|host| !updated_pools.contains(&&host.pool)) {
                 all.clear();
             }
             all.extend(self.drained(hosts, actions.collect()));
