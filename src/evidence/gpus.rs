@@ -93,9 +93,15 @@ fn of_csv(input: &Input, observed: &mut Observed, header: &str) -> Vec<Gpu> {
     let first_row = input.text.lines().position(|line| line == header).map_or(0, |at| at + 1);
 
     let mut all = Vec::new();
+    let mut follows_gap = false;
     for line in input.text.lines().skip(first_row) {
         if line.trim().is_empty() || is_elision(line) {
+            follows_gap = true;
             continue;
+        }
+        // A heading or another command's output ends the table.
+        if std::mem::take(&mut follows_gap) && columns.len() > 1 && !line.contains(',') {
+            break;
         }
         let cells = Vec::from_iter(line.split(',').map(str::trim));
         match records::of_row(&columns, &cells, line) {

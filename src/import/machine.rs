@@ -64,7 +64,6 @@ pub fn machines<'a>(observed: &'a Observed, notes: &mut Vec<String>) -> Vec<Mach
         machines.push(of_node(&library, node));
     }
 
-    add_reported_gpus(&library, observed, &mut machines);
     add_inventory(observed, &mut machines, notes);
     round_memory(&mut machines);
     machines
@@ -112,7 +111,8 @@ fn add_inventory(observed: &Observed, machines: &mut Vec<Machine>, notes: &mut V
 
 /// Identifies GPUs without a library model from the host's `nvidia-smi` report. GPUs without a
 /// product name also use the reports of other hosts, if all reports agree.
-fn add_reported_gpus(library: &Library, observed: &Observed, machines: &mut [Machine]) {
+pub fn add_reported_gpus(observed: &Observed, machines: &mut [Machine]) {
+    let library = Library::load();
     let mut products = BTreeMap::new();
     for fact in &observed.facts {
         if let Value::Gpus(gpus) = &fact.value

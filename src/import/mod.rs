@@ -48,6 +48,9 @@ pub fn import(name: &str, observed: &Observed, sources: &SourceMap) -> Result<Im
     let mut machines = machine::machines(observed, &mut notes);
     let fabrics = cabling::fabrics(observed, &mut machines, &mut Names::default());
     assign_matrices(observed, sources, &mut machines, &mut notes);
+
+    // Any input can add a host or its GPUs, so their models come last.
+    machine::add_reported_gpus(observed, &mut machines);
     if machines.is_empty() {
         return Err("the input has no hosts; pass the output of `kubectl get nodes -o json`, an \
             inventory, a cable list or the output of `nvidia-smi topo -m`"

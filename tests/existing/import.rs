@@ -193,3 +193,13 @@ fn bad_input_writes_nothing_and_nothing_is_overwritten() {
     assert_eq!(aic(dir.path(), &["import", "input"]).0, 2);
     assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 2);
 }
+
+#[test]
+fn a_host_report_with_headings_gives_its_gpu_model() {
+    let dir = directory(&[("gpu-0.txt", include_str!("../data/import/gpu-0.txt"))]);
+    let (code, out, errors) = aic(dir.path(), &["import", "gpu-0.txt", "-o", "new"]);
+    assert_eq!(code, 0, "{out}{errors}");
+
+    let design = std::fs::read_to_string(dir.path().join("new/cluster.aic")).unwrap();
+    assert!(design.contains(": l40s"), "{design}");
+}
