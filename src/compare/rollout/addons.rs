@@ -150,7 +150,9 @@ impl Rollout<'_> {
         let Some(directory) = directory.filter(|_| !self.has_gitops()) else { return Vec::new() };
 
         let removed = self.changes(&[super::Stage::Removal]);
-        super::select(removed, |change| change.file.starts_with(&directory))
+        super::select(removed, |change| {
+            change.file.starts_with(&directory) || steps.passes_replicas && is_new_scaling(change)
+        })
     }
 
     /// Runs before anything is applied or pushed.

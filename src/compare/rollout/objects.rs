@@ -369,6 +369,12 @@ impl<'a> Rollout<'a> {
             task.actions.push(self.push());
         }
 
+        // The namespace of an add-on has the record that Helm needs to uninstall it.
+        let of_addons = Vec::from_iter(objects.extract_if(.., |change| {
+            let namespace = change.name().strip_prefix("Namespace ");
+            !releases.is_empty() && namespace.is_some_and(|name| !self.before.is_used(name))
+        }));
+
         for change in objects {
             task.actions.extend(self.last_checkpoint(change));
             task.actions.extend(delete(change));
@@ -376,6 +382,15 @@ impl<'a> Rollout<'a> {
         if !releases.is_empty() {
             task.actions.push(self.uninstall(&releases));
             task.ask_for(KEPT_RELEASES, kept_releases(&releases));
+        }
+
+        if self.has_gitops() {
+            task.ask_for(
+                "delete these namespaces only if their add-ons are uninstalled:",
+                of_addons.into_iter().map(subject),
+            );
+        } else {
+            task.actions.extend(of_addons.into_iter().filter_map(delete));
         }
         task
     }

@@ -161,6 +161,7 @@ fn push_once(tasks: &mut [Task]) {
     let pushed = tasks.iter().filter(|task| task.actions.iter().any(is_push));
     tasks[first].impact = pushed.map(|task| task.impact).max().unwrap_or_default();
 
+    let first_push = tasks[first].actions[position].clone();
     let mut preconditions = Vec::new();
     for (index, task) in tasks.iter_mut().enumerate().skip(first) {
         let later = task.actions.split_off(if index == first { position + 1 } else { 0 });
@@ -168,6 +169,7 @@ fn push_once(tasks: &mut [Task]) {
             match action {
                 Action::Precondition(_) if preconditions.contains(&action) => {}
                 Action::Precondition(_) => preconditions.push(action),
+                Action::Push { .. } if task.checks.is_empty() && action == first_push => {}
                 Action::Push { wait } => task.ask(format!("you have pushed the bundle; {wait}")),
                 _ => task.actions.push(action),
             }
