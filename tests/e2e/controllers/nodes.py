@@ -40,6 +40,8 @@ def join_host(host):
             spec = {"driver": driver(name), "nodeName": host["name"], "pool": pool, "devices": devices}
             api.apply(api.new(DRA, "ResourceSlice", f"{host['name']}.{driver(name)}", spec=spec))
     status["conditions"] = [{"type": "Ready", "status": "True"}]
+    # operate.sh marks a drained node with its boot ID.
+    status["nodeInfo"] = {"bootID": "first"}
     node = api.new("v1", "Node", host["name"], spec={"taints": host["taints"]}, status=status)
     # A kubelet cannot set restricted labels. The bundle must add them.
     node["metadata"]["labels"] = {key: value for key, value in host["labels"].items() if "node-restriction" not in key}

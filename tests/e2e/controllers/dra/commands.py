@@ -1,5 +1,6 @@
 """Installs and changes the design in the current directory with the bundle's own commands and real Helm."""
 
+import json
 import os
 import re
 import shutil
@@ -10,7 +11,7 @@ from pathlib import Path
 import api
 import lab
 from dra import drivers, managers
-from jobs import kubelet
+from jobs import kubelet, releases
 
 from cluster import control_plane
 from devices import records
@@ -72,12 +73,41 @@ def install_again():
         pods = (pod["metadata"] for pod in api.items("v1", "Pod") if pod["status"]["phase"] == "Running")
         return {(pod["name"], pod["uid"]) for pod in pods if "deletionTimestamp" not in pod}
 
-    before = running()
+    def authorities():
+        found = api.items(lab.ADMISSION, "MutatingWebhookConfiguration")
+        return {hook["clientConfig"].get("caBundle") for item in found for hook in item["webhooks"]}
+
+    before, trusted = running(), authorities()
     shell("sh install/install.sh --yes")
     assert before and running() == before, f"the second installation changed the pods {running() ^ before}"
+    assert authorities() == trusted, "the second installation replaced the certificate of a webhook"
+
+
+def do_by_hand(text):
+    """The only manual steps are those of a removed add-on."""
+    if "uninstall these add-ons" not in text:
+        assert "check that nobody has created PVCs" in text, text
+        assert not api.items("v1", "PersistentVolumeClaim")
+        return
+
+    names = text.split("uninstall these add-ons")[1].split()
+    for release in json.loads(sh("helm", "list", "-A", "-o", "json")):
+        if release["name"] in names:
+            releases.stop(release["name"])
+            sh("helm", "uninstall", release["name"], "--namespace", release["namespace"])
 
 
 def roll_out():
     Path("rollout.sh").write_text(aic("rollout", "build", "--script"))
     aic("build")
-    shell("sh ../rollout.sh --yes . </dev/null")
+
+    command = ["timeout", "600", "sh", "rollout.sh", "--yes"]
+    script = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    text = ""
+    while character := script.stdout.read(1):
+        text += character
+        if text.endswith("[y/N] "):
+            do_by_hand(text)
+            print("y", file=script.stdin, flush=True)
+            text = ""
+    assert script.wait() == 0, text[-1500:]
