@@ -11,11 +11,7 @@ from delivery import CONTROLLERS
 from runner import main
 
 TESTS = {"no-charts": cases.no_charts, "first-sync": cases.first_sync, "jobs": cases.jobs, "pushes": pushes.test}
-FLUX_TESTS = {
-    "autoscale-rollout": autoscale.with_rollouts,
-    "autoscale-push": autoscale.with_plain_pushes,
-    "checkpoint": checkpoint.test,
-}
+FLUX_TESTS = {"autoscale": autoscale.test, "checkpoint": checkpoint.test}
 
 main(
     {

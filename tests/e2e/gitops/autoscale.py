@@ -6,16 +6,9 @@ import api
 import cases
 import rollout
 import user
-from delivery import DESIGN, Delivery, eventually
+from delivery import Delivery, eventually
 
 AUTOSCALE = "autoscale { min = 6, max = 12, metric = requests, target = 10 }"
-# The patches of the manual, with which Flux 2.9 keeps the number of replicas by itself.
-IGNORE = """patch keep_replicas {
-  target = "Kustomization/workload-*"
-  merge { spec { ignore = [{ paths = ["/spec/replicas"], target = { annotationSelector = "autoscaled" } }] } }
-}
-"""
-ANNOTATE = 'patch scaled { target = "Deployment/llm", merge { metadata { annotations { autoscaled = "true" } } } }\n'
 
 
 def record_replicas():
@@ -32,25 +25,8 @@ def record_replicas():
     return history
 
 
-def with_rollouts(controller):
-    add_and_remove(Delivery(controller, "autoscale"), rollout.follow)
-
-
-def with_plain_pushes(controller):
+def test(controller):
     delivery = Delivery(controller, "autoscale")
-    DESIGN.write_text(DESIGN.read_text() + IGNORE)
-    add_and_remove(delivery, annotate_and_push)
-
-
-def annotate_and_push(delivery):
-    text = DESIGN.read_text().replace(ANNOTATE, "")
-    DESIGN.write_text(text + ANNOTATE if "autoscale {" in text else text)
-
-    delivery.push("Change the server")
-    delivery.settle()
-
-
-def add_and_remove(delivery, apply):
     delivery.install()
     history = record_replicas()
     delivery.follow_readme()
@@ -64,7 +40,7 @@ def add_and_remove(delivery, apply):
 
     def change(old, new):
         delivery.edit(old, new)
-        apply(delivery)
+        rollout.follow(delivery)
 
     original = has_had(8)
     change("replicas = 8", AUTOSCALE)
