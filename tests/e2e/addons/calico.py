@@ -19,8 +19,8 @@ def observe():
     container = agents["spec"]["template"]["spec"]["containers"][0]
     variables = {entry["name"]: entry.get("value") for entry in container["env"]}
     return {
-        "vxlan": pools[0]["vxlanMode"],
-        "ipip": pools[0]["ipipMode"],
+        "vxlan": pools[0].get("vxlanMode", "Never"),
+        "ipip": pools[0].get("ipipMode", "Never"),
         "backend": variables["CALICO_NETWORKING_BACKEND"],
         "mtu": int(variables["FELIX_VXLANMTU"]),
     }

@@ -94,12 +94,24 @@ def install():
 
 def install_again():
     """The same bundle installs a second time, and replaces no pod."""
-    before = pods()
-    assert before
+    before = settled_pods()
     install()
 
-    # An operator needs some time to react.
-    assert not eventually(lambda: pods() != before, 15), f"the pods changed: {pods() ^ before}"
+    after = settled_pods()
+    assert after == before, f"stopped: {before - after}, started: {after - before}"
+
+
+def settled_pods():
+    """An operator needs some time to react, so this waits until the pods have stopped changing."""
+
+    def unchanged():
+        before = pods()
+        time.sleep(12)
+        return pods() == before and before
+
+    found = eventually(unchanged, 300)
+    assert found, "the pods keep changing"
+    return found
 
 
 def roll_out():

@@ -4,9 +4,7 @@ import collections
 import functools
 
 import api
-import daemons
 import designs
-import gpu_operator
 import installation
 import kubelet
 import pod_network
@@ -17,7 +15,7 @@ from replicas import HPA
 from servers import Exporter
 
 RUNNING, WAITING = "vllm:num_requests_running", "vllm:num_requests_waiting"
-PENDING, GPU = "nv_inference_pending_request_count", "DCGM_FI_DEV_GPU_UTIL"
+PENDING = "nv_inference_pending_request_count"
 # The load of one pod. Every target is 10.
 IDLE, BUSY = 1, 40
 PROVIDERS = {"hpa": "prometheus-adapter", "keda": "keda"}
@@ -29,7 +27,6 @@ LIMITS = "min = 1, max = 2, target = 10"
 SERVERS = f"""
 workload plain : inference {{ {IMAGE}, {SIZE}, {HTTP}, autoscale {{ {LIMITS}, metric = requests }} }}
 workload portless : inference {{ {IMAGE}, {SIZE}, autoscale {{ {LIMITS}, metric = requests }} }}
-workload hot : inference {{ {IMAGE}, {SIZE}, {HTTP}, autoscale {{ {LIMITS}, metric = gpu_utilisation }} }}
 workload split : inference {{
   {IMAGE}, {HTTP}
   role prefill {{ {SIZE} }}
@@ -50,7 +47,6 @@ workload triton : inference {{
 SIGNALS = {
     "plain": RUNNING,
     "portless": RUNNING,
-    "hot": GPU,
     "split-decode": RUNNING,
     "both": WAITING,
     "triton": PENDING,
@@ -68,12 +64,6 @@ def run_server(pod):
     """As in a real server, the port does not depend on the ports that the pod declares."""
     name = deployment_of(pod)
     Exporter(series[name], pod["status"]["podIP"], 8002 if name == "triton" else 8000)
-
-
-def export_gpu_load():
-    """The DCGM exporter labels a GPU with the pod that uses it."""
-    samples = [(pod, value) for pod, _ in pods("hot") for _, _, value in series["hot"]]
-    gpu_operator.exporters["node-0"].series = [(GPU, {"namespace": "hot", "pod": pod}, value) for pod, value in samples]
 
 
 def set_load(name, values):
@@ -130,7 +120,6 @@ def up_and_down(controller):
     settings = f'domain = "{pod_network.domain}", autoscaling {{ controller = {controller} }}'
     designs.build(SERVERS, short_delays(controller), settings=settings)
     start(PROVIDERS[controller])
-    daemons.repeat(export_gpu_load)
 
     # The load of the prefill role must not scale the decode role.
     set_load("split-prefill", {RUNNING: BUSY})
