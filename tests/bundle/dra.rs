@@ -163,5 +163,8 @@ fn gpu_pods_stop_before_their_allocator_changes() {
         let order =
             ["release-gpus gpu-0-node", "-k kubernetes/workloads/serve", "uncordon gpu-0-node"];
         assert!(order.map(|text| steps.find(text).expect(&steps)).is_sorted(), "{steps}");
+
+        let (cordoned, _) = steps.split_once(order[2]).unwrap();
+        assert_eq!(cordoned.contains("delete daemonset --all -n nvidia-dra"), *old == dra);
     }
 }

@@ -8,7 +8,7 @@ use super::{Action, Rollout, Task};
 use crate::addons::operators::calico::pool_name;
 use crate::base::escape::shell_word;
 use crate::lower::install::replicas;
-use crate::versions::{CALICO, KEDA, PROMETHEUS_ADAPTER};
+use crate::versions::{CALICO, KEDA, NVIDIA_DRA, PROMETHEUS_ADAPTER};
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::compare) struct AddonSteps {
@@ -16,6 +16,8 @@ pub(in crate::compare) struct AddonSteps {
     passes_replicas: bool,
     /// KEDA and Prometheus Adapter both register the API for external metrics.
     replaced_provider: Option<Provider>,
+    /// The namespace of the DRA driver, if the new bundle has none.
+    pub(super) removed_dra_driver: Option<String>,
     /// The commands that follow the installation of the add-ons.
     follow_ups: Vec<String>,
 }
@@ -37,6 +39,10 @@ impl AddonSteps {
 
         if changes_file("install/") {
             let [old, new] = sides.map(releases);
+            if !new.contains_key(NVIDIA_DRA.name) {
+                steps.removed_dra_driver =
+                    old.get(NVIDIA_DRA.name).map(|own| own.namespace.clone());
+            }
             for (from, to) in [(&KEDA, &PROMETHEUS_ADAPTER), (&PROMETHEUS_ADAPTER, &KEDA)] {
                 if let Some(release) = old.get(from.name).filter(|_| new.contains_key(to.name)) {
                     let namespace = release.namespace.clone();
@@ -81,9 +87,10 @@ fn new_encapsulation(releases: [&Release; 2]) -> Vec<String> {
     }
 
     let mode = |tunnel: &str| match encapsulation.strip_prefix(tunnel) {
-        Some("") => "Always",
-        Some(_) => "CrossSubnet",
-        None => "Never",
+        Some("") => Some("Always"),
+        Some(_) => Some("CrossSubnet"),
+        // Without any tunnel, the operator expects both modes to be unset.
+        None => (encapsulation != "None").then_some("Never"),
     };
     let patch = json!({ "spec": { "vxlanMode": mode("VXLAN"), "ipipMode": mode("IPIP") } });
     let name = new["name"].as_str().unwrap_or(pool_name(new["cidr"].as_str().unwrap_or_default()));

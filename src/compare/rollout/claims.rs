@@ -84,6 +84,14 @@ impl<'a> Rollout<'a> {
         task.note("Outage: these hosts run no GPU pod until the workloads are applied.");
         task.actions.extend(self.checkpoints(&hosts));
         task.actions.push(Action::operate("release-gpus", &hosts));
+
+        // Its release is uninstalled last, and until then both allocators would offer the GPUs.
+        if let Some(namespace) = &self.comparison.addon_steps.removed_dra_driver {
+            task.actions.push(Action::Run(format!(
+                "kubectl delete daemonset --all -n {} --cascade=foreground",
+                shell_word(namespace)
+            )));
+        }
         task
     }
 
