@@ -123,7 +123,7 @@ const FEATURES: &[Feature] = &[
     },
     Feature {
         name: "ACME certificates",
-        not_executed: "Requesting a certificate from the issuer",
+        not_executed: "The HTTP challenge through a real gateway",
         is_used: |d, _| d.gateways.iter().any(|own| own.issuer() == Some(IssuerWord::Acme)),
     },
     Feature {
