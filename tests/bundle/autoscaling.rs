@@ -137,7 +137,7 @@ fn a_new_encapsulation_reaches_calicos_pool() {
 
     let new = design("pods { cni = calico, encapsulation = none }", &[]);
     let steps =
-        ["install.sh", "daemonset/calico-node", "default-ipv4-ippool", "\"vxlanMode\":\"Never\""];
+        ["install.sh", "daemonset/calico-node", "default-ipv4-ippool", "\"vxlanMode\":null"];
     assert_order(&commands(&compared(&old, &new)), steps);
 }
 
