@@ -9,6 +9,7 @@ import clusters
 import infiniband
 import lab
 import operations
+import rollouts
 import states
 import topology
 import traffic
@@ -16,7 +17,7 @@ import traffic
 from runner import main
 
 TESTS = clusters.TESTS | states.TESTS | infiniband.TESTS | topology.TESTS | operations.TESTS | traffic.TESTS
-TESTS |= chat.TESTS
+TESTS |= chat.TESTS | rollouts.TESTS
 
 if __name__ == "__main__":
     if "AIC_SCRIPT" in os.environ:

@@ -33,6 +33,7 @@ DRIVERS = """{apiVersion: apps/v1, kind: DaemonSet,
 
 
 def shell(command, fails=False, answers="", **variables):
+    """`fails` can be None if either result is acceptable."""
     log, began = Path(os.environ.get("AIC_LOG", HOME / "play.log")), time.monotonic()
     with log.open("w") as file:
         code = subprocess.run(
@@ -46,7 +47,7 @@ def shell(command, fails=False, answers="", **variables):
         ).returncode
     run = Run(log.read_text(), code, time.monotonic() - began)
     print(f"  {command.splitlines()[-1][:110]}: {run.seconds:.0f} s, exit code {code}", flush=True)
-    assert bool(code) == fails, log.read_text()[-6000:]
+    assert fails in (None, bool(code)), log.read_text()[-6000:]
     return run
 
 
