@@ -7,4 +7,12 @@ import nfs
 
 from runner import main
 
-main({"crush": capacity.seeded, "local-path": local_path.job, "nfs": nfs.volume, "ceph": changes.sequence})
+main(
+    {
+        "crush": capacity.seeded,
+        "local-path": local_path.job,
+        "nfs": nfs.volume,
+        "ceph": changes.sequence,
+        "ceph-reinstall": changes.install_twice,
+    }
+)

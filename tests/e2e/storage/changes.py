@@ -79,7 +79,8 @@ def check_monitors():
 def install():
     bundle.build(DESIGN)
     aic("lock")
-    lab.start()
+    lab.start("rook-ceph")
+    rook.use_pinned_crds()
     rook.reduce_load()
 
     lab.run("sh install/install.sh --yes --no-wait")
@@ -88,7 +89,6 @@ def install():
 
     volumes = ceph_csi.provision()
     assert len(volumes) == 4
-    guest.visit(volumes, "first")
     return volumes
 
 
@@ -100,7 +100,7 @@ def record_mounts():
 
 
 def second_apply():
-    lab.run("sh install/install.sh --yes")
+    lab.install_again()
 
 
 def added_disk():
@@ -160,8 +160,15 @@ def lose_rack(volumes):
     guest.visit(volumes, "recovered")
 
 
+def install_twice():
+    install()
+    second_apply()
+    check_layout()
+
+
 def sequence():
     volumes = install()
+    guest.visit(volumes, "first")
     record_mounts()
 
     for change in (second_apply, added_disk, second_pool, third_rack, failure_domain, moved_host, removed_disk):

@@ -72,6 +72,10 @@ class Worker(threading.Thread):
             self.deleted.wait(10)
 
 
+def process_ids():
+    return {file.stem: file.read_text() for file in STATE.glob("*.pid")}
+
+
 def synchronize(workers):
     bound = {pod["metadata"]["uid"]: pod for pod in api.items("v1", "Pod") if "nodeName" in pod["spec"]}
     for uid in workers.keys() - bound.keys():

@@ -12,7 +12,7 @@ import containers
 import kubelet
 import machines
 
-from cluster import control_plane
+from cluster import charts, control_plane, restarts
 from controllers import api
 from runner import aic, objects, sh
 
@@ -38,21 +38,21 @@ def start_control_plane():
     control_plane.start("--bind-address=0.0.0.0", "--root-ca-file=apiserver.crt")
 
 
-def wrap_clients():
+def wrap_kubectl():
     os.mkdir("/var/tmp/bin")
-    for name in ("helm", "kubectl"):
-        os.environ[f"REAL_{name.upper()}"] = shutil.which(name)
-        os.symlink(containers.HERE / f"{name}.sh", f"/var/tmp/bin/{name}")
+    os.environ["REAL_KUBECTL"] = shutil.which("kubectl")
+    os.symlink(containers.HERE / "kubectl.sh", "/var/tmp/bin/kubectl")
     os.environ["PATH"] = f"/var/tmp/bin:{os.environ['PATH']}"
 
 
-def start():
+def start(chart):
     os.environ.update(GOGC="400", AIC_TIMEOUT="900")
     api.call = reconnecting(api.call)
     containers.prepare()
     machines.create_switch()
     start_control_plane()
-    wrap_clients()
+    wrap_kubectl()
+    charts.use(os.environ["AIC_STORAGE"], chart)
 
     custom = [item for item in objects("build/kubernetes") if "rook.io" not in item["apiVersion"]]
     control_plane.define_kinds([*custom, api.new("monitoring.coreos.com/v1", "ServiceMonitor", "any", "any")])
@@ -68,6 +68,16 @@ def run(command):
     result = subprocess.run(["sh", "-ec", command], cwd="build", input="", text=True, capture_output=True, check=False)
     assert result.returncode == 0, f"{command}: {result.stdout[-1500:]}{result.stderr[-2500:]}"
     print(f"{time.monotonic() - began:4.0f} s  {command}", flush=True)
+
+
+def install_again(options=""):
+    """The lab's kubelet reports no restart counts, so the process IDs are compared too."""
+    with restarts.forbidden():
+        before = kubelet.process_ids()
+        run(f"sh install/install.sh --yes {options}")
+
+    restarted = before.items() - kubelet.process_ids().items()
+    assert not restarted, restarted
 
 
 def plan():

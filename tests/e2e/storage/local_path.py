@@ -31,10 +31,11 @@ def phases():
 
 def job():
     bundle.build(DESIGN)
-    lab.start()
+    lab.start("local-path-provisioner")
     lab.run("sh install/install.sh --yes --no-wait")
     lab.run("kubectl -n writer wait job/writer --for condition=Complete --timeout 180s")
     assert files() == ["result", "temporary"], files()
+    lab.install_again()
 
     lab.run("kubectl -n writer delete job/writer pvc/results")
     assert wait(lambda: phases() == ["Released"], 120), f"the scratch volume was not deleted: {phases()}"

@@ -44,8 +44,10 @@ def start_driver():
 
 def volume():
     bundle.build(DESIGN)
-    lab.start()
+    lab.start("csi-driver-nfs")
     lab.run("sh install/install.sh --yes --no-wait")
+    lab.install_again("--no-wait")
+
     (storage_class,) = bundle.storage("StorageClass")
     lab.run(f"kubectl get csidriver {storage_class['provisioner']}")
 

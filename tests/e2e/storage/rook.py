@@ -1,7 +1,9 @@
 """Reads the state of Rook and Ceph."""
 
 import json
+import os
 
+from cluster import charts
 from controllers import api
 from runner import sh
 
@@ -19,6 +21,12 @@ mgr_initial_modules = prometheus
 mon_lease = 15
 debug_rocksdb = 0
 """
+
+
+def use_pinned_crds():
+    """With the CRDs of the pinned Rook version, the API server validates the newer fields too."""
+    sh("kubectl", "apply", "--server-side", "-f", f"{os.environ['AIC_STORAGE']}/crds")
+    charts.add_values("rook-ceph", "crds: {enabled: false}")
 
 
 def reduce_load():
