@@ -28,7 +28,7 @@ pub(crate) fn is_private(name: &str, value: &str) -> bool {
 
 static URL_PASSWORD: LazyLock<Regex> = LazyLock::new(|| regex(r#"(://[^\s/:"']*:)([^\s/"]+)@"#));
 
-/// Replaces the password of each URL in a text.
+/// Replaces the password of each URL in a string.
 pub(crate) fn urls<'a>(text: &'a str, replacement: &str) -> Cow<'a, str> {
     if !text.contains('@') {
         return text.into();
