@@ -252,7 +252,7 @@ pub(crate) const NFS: Driver = Driver {
         let snapshots = design.volumes.iter().any(|volume| volume.snapshots.is_some());
         let controller = json!({ "replicas": nodes.replicas, "enableSnapshotter": snapshots });
         let mut values = json!({ "controller": controller });
-        if design.lock.has(Defaults::SharedModels) {
+        if design.lock.has(Defaults::SHARES_IGNORE_FS_GROUP) {
             values["feature"] = json!({ "enableFSGroupPolicy": false });
         }
         values
@@ -291,7 +291,7 @@ const WEKA: Driver = Driver {
     chart: Some(&versions::CSI_WEKA),
     values: |design, nodes| {
         let mut values = json!({ "nodePluginTolerations": nodes.tolerations });
-        if design.lock.has(Defaults::SharedModels) {
+        if design.lock.has(Defaults::SHARES_IGNORE_FS_GROUP) {
             values["pluginConfig"] = json!({ "fsGroupPolicy": "None" });
         }
         values

@@ -7,6 +7,7 @@
 
 mod addon;
 pub(crate) mod api_endpoint;
+mod behaviors;
 pub(crate) mod ceph_daemons;
 mod cluster;
 mod controllers;

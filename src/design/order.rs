@@ -26,7 +26,7 @@ impl Design {
     /// Sorting by name lets users move declarations. Older locks keep the order of the source.
     pub(crate) fn in_stable_order<'a, T: Named>(&self, table: &'a Table<T>) -> Vec<(Id<T>, &'a T)> {
         let mut rows = Vec::from_iter(table.with_ids());
-        if self.lock.has(Defaults::SharedModels) {
+        if self.lock.has(Defaults::SORTED_DECLARATIONS) {
             rows.order_by(|(_, a), (_, b)| a.name().cmp(b.name()));
         }
         rows

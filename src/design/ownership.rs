@@ -22,7 +22,7 @@ impl Design {
         match usual {
             NewVolume::Foreign { .. } => usual,
             _ if volume.existing.is_some() => {
-                let has_own_driver = self.lock.has(Defaults::SharedModels)
+                let has_own_driver = self.lock.has(Defaults::SHARES_IGNORE_FS_GROUP)
                     && !self.cluster.has(Existing::StorageDrivers);
                 NewVolume::Foreign {
                     follows_group: storage.word() == StorageWord::Weka && !has_own_driver,
@@ -69,7 +69,7 @@ impl Design {
     pub(crate) fn volume_group(&self, workload: &Workload) -> Option<i64> {
         // OpenShift assigns a group from the namespace's range, and rejects any other.
         let has_default =
-            self.lock.has(Defaults::SharedModels) && !self.cluster.distribution.is_platform();
+            self.lock.has(Defaults::DEFAULT_FS_GROUP) && !self.cluster.distribution.is_platform();
         if workload.group.is_some() || !has_default {
             return workload.group;
         }

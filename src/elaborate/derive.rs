@@ -120,7 +120,8 @@ fn egress_network(design: &Design, front: Option<NetworkId>) -> Option<NetworkId
         design.networks.iter().any(|network| is_plain(network) && network.gateway.is_some());
     let untagged =
         super::find_unique(&design.networks, |network| is_plain(network) && network.vlan.is_none());
-    let applies = design.lock.has(Defaults::FewMachines) && !design.cluster.distribution.is_cloud();
+    let applies =
+        design.lock.has(Defaults::IMPLIED_ROUTER) && !design.cluster.distribution.is_cloud();
     front.or(untagged).filter(|_| applies && !has_gateway)
 }
 
@@ -189,7 +190,7 @@ fn keep_declared_addresses(design: &mut Design) {
         cluster.ntp.iter().chain(servers).filter_map(|text| crate::design::address_in(text)),
     );
     declared.extend(&cluster.dns);
-    if design.lock.has(Defaults::SharedModels) {
+    if design.lock.has(Defaults::RESERVED_SITE_ADDRESSES) {
         declared.extend(cluster.site_services().into_iter().flat_map(|service| service.addresses));
     }
 

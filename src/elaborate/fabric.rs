@@ -15,7 +15,7 @@ impl Builder<'_, '_> {
         let mut fabric = Fabric::read(&r.with_derived(&derived));
         // A bond must also be configured on the switch, and aic does not configure these switches.
         let is_unmanaged = fabric.leaf.as_ref().is_some_and(|leaf| !leaf.managed)
-            && self.lock.has(Defaults::FewMachines);
+            && self.lock.has(Defaults::UNMANAGED_WITHOUT_BONDS);
         let is_external = (!fabric.is_planned() || is_unmanaged) && !r.is_set("redundancy");
         if let (true, FabricKind::Ethernet(ethernet)) = (is_external, &mut fabric.kind) {
             ethernet.redundancy = Redundancy::None;

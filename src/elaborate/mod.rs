@@ -242,7 +242,7 @@ impl<'l> Builder<'_, 'l> {
         let mut numbered = |kind: &'static str| {
             let mut objects = self.lang.objects_of(kind);
             objects.retain(|object| kind != "switch" || object.product.is_some());
-            if SORTED_KINDS.contains(&kind) && self.lock.has(Defaults::SharedModels) {
+            if SORTED_KINDS.contains(&kind) && self.lock.has(Defaults::SORTED_DECLARATIONS) {
                 objects = sorted_by_name(&objects);
             }
             ids.extend(objects.iter().enumerate().map(|(i, object)| (object.id, i)));
@@ -316,7 +316,7 @@ impl<'l> Builder<'_, 'l> {
     /// Workloads fill the pools in the order in which they are read, so that order must be stable.
     /// The result keeps the order of the source, in which `aic capacity` submits the workloads.
     fn workloads(&self, design: &Design, objects: &[Rc<Object>]) -> Vec<Workload> {
-        let sorted = match self.lock.has(Defaults::SharedModels) {
+        let sorted = match self.lock.has(Defaults::SORTED_DECLARATIONS) {
             true => sorted_by_name(objects),
             false => objects.to_vec(),
         };

@@ -34,7 +34,7 @@ impl Builder<'_, '_> {
         {
             r.require(&[needs::Missing::new("a `driver`", "gpu { driver = … }")]);
         }
-        let is_implied = driver.is_some() && self.lock.has(Defaults::FewMachines);
+        let is_implied = driver.is_some() && self.lock.has(Defaults::IMPLIED_GPU_TAINT);
         let hosts = Value::Int(hosts.len() as i64);
         let derived = [
             ("pool", "taint", Value::Bool(is_implied || r.node.group("gpu").is_some())),

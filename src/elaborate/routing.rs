@@ -11,12 +11,12 @@ use crate::design::{
 };
 
 pub(super) fn apply_defaults(design: &mut Design) {
-    if !design.lock.has(Defaults::RoutedFabrics) {
+    if !design.lock.has(Defaults::ROUTED_SPINES) {
         return;
     }
     for id in design.fabrics.ids() {
         design.fabrics[id].has_routed_defaults = true;
-        design.fabrics[id].has_fast_trunks = design.lock.has(Defaults::SharedModels);
+        design.fabrics[id].has_fast_trunks = design.lock.has(Defaults::FAST_TRUNKS);
         let Some(routed) = is_routable(design, id).then(|| underlay(design, id)).flatten() else {
             continue;
         };

@@ -111,7 +111,7 @@ impl Builder<'_, '_> {
         // A volume would hide the shared memory through which the pod reaches the MPS daemon.
         if has_gpu && pool.and_then(|pool| Gpus::of(design, pool)).is_some_and(Gpus::uses_mps) {
             workload.shm = None;
-        } else if design.lock.has(crate::design::Defaults::SIZED_PODS)
+        } else if design.lock.has(crate::design::Defaults::GPU_SHARED_MEMORY)
             && workload.word() != WorkloadWord::Manifest
             && (is_ray || has_gpu && !needs_shared_memory(&workload))
         {

@@ -93,7 +93,7 @@ impl<'a> Builder<'a> {
     }
 
     pub(super) fn add_open_ports(&mut self, tenants: &BTreeMap<&str, Tenant>) {
-        let has_one_rule = self.design.lock.has(Defaults::SharedModels);
+        let has_one_rule = self.design.lock.has(Defaults::ONE_CALLER_RULE);
         self.flows.callers =
             if has_one_rule { outside_queues(tenants) } else { self.callers_of_older_locks() };
 

@@ -72,7 +72,7 @@ impl Builder<'_> {
 
     fn is_reached(&self, gateway: &Gateway, reaches: &Reaches) -> bool {
         let is_listed = |address| reaches.networks.iter().any(|range| range.contains(&address));
-        if !self.design.lock.has(Defaults::SharedModels) {
+        if !self.design.lock.has(Defaults::PODS_REACH_GATEWAYS) {
             return gateway.address().is_some_and(is_listed);
         }
         if gateway_addresses(self.design, self.topology, gateway).into_iter().any(is_listed) {
@@ -164,7 +164,7 @@ impl Builder<'_> {
     /// The pod range, if pods reach the gateway and their range may be added to its allow lists.
     fn pod_clients(&self, gateway: &Gateway, routes: &[Route]) -> Option<IpNet> {
         let is_in_cluster = gateway.balancer.announces() || gateway.balancer == Balancer::K3s;
-        if !is_in_cluster || !self.design.lock.has(Defaults::SharedModels) {
+        if !is_in_cluster || !self.design.lock.has(Defaults::PODS_REACH_GATEWAYS) {
             return None;
         }
 

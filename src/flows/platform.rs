@@ -27,7 +27,7 @@ impl Builder<'_> {
         let cluster = &self.design.cluster;
         // Whoever runs the DNS service can put a cache in front of its pods.
         let is_foreign = cluster.has(Existing::Kubernetes) || cluster.distribution.is_cloud();
-        let may_have_cache = is_foreign && self.design.lock.has(Defaults::SharedModels);
+        let may_have_cache = is_foreign && self.design.lock.has(Defaults::REACHABLE_DNS_CACHE);
 
         let (servers, port) = match cluster.distribution.profile().dns {
             Dns::NodeLocal => (Peer::Outside, DNS_PORT),

@@ -276,7 +276,7 @@ fn write_access(design: &crate::design::Design, storage: &Storage) -> Option<Str
         let mut text = "An export in which root on the nodes can create directories: use \
             `no_root_squash`, or give the directory to the user that root is mapped to"
             .to_owned();
-        if design.lock.has(Defaults::SharedModels) {
+        if design.lock.has(Defaults::WRITABLE_SHARES) {
             text += ". Use this directory only for the cluster, because the driver sets its mode \
                 to 0777";
         }

@@ -355,7 +355,7 @@ pub fn gpu_resource(design: &Design, pool: &Pool) -> &'static str {
 
 /// Whether node agents select a pool by its `selector`. With older defaults, only pods do.
 pub(crate) fn has_own_selector(design: &Design, pool: &Pool) -> bool {
-    !pool.selector.is_empty() && design.lock.has(Defaults::SharedModels)
+    !pool.selector.is_empty() && design.lock.has(Defaults::AGENTS_FOLLOW_SELECTOR)
 }
 
 /// The labels by which node agents select a pool.

@@ -498,7 +498,7 @@ pub(super) fn serves_storage(design: &Design, network: &Network, pool: Option<Po
     network.rail.is_none()
         && design.fabrics[network.fabric].is_infiniband()
         && rdma.is_some_and(|rdma| matches!(rdma.mode, crate::design::Rdma::Shared { .. }))
-        && design.lock.has(crate::design::Defaults::SharedModels)
+        && design.lock.has(crate::design::Defaults::STORAGE_ON_SHARED_RAILS)
         && design.storages.iter().any(is_on_network)
 }
 

@@ -214,7 +214,7 @@ pub(crate) fn namespace_label(design: &Design) -> Option<String> {
         return Some(MANAGED.into());
     }
 
-    let is_wanted = cluster.login.is_some() || design.lock.has(Defaults::SharedModels);
+    let is_wanted = cluster.login.is_some() || design.lock.has(Defaults::QUEUED_NAMESPACES);
     (configures_kueue(design) && is_wanted).then(|| format!("{}/queued", cluster.label_domain))
 }
 

@@ -300,7 +300,7 @@ fn spread_replicas(c: &Context) -> usize {
 /// An operator's replica count. On a single node, a second replica wastes memory and its
 /// PodDisruptionBudget blocks draining.
 fn replicas(c: &Context) -> usize {
-    if c.design.lock.has(Defaults::FewMachines) { spread_replicas(c) } else { 2 }
+    if c.design.lock.has(Defaults::FITTED_REPLICAS) { spread_replicas(c) } else { 2 }
 }
 
 /// Tolerations for pods that must run on every node.
@@ -329,7 +329,7 @@ enum Size {
 
 fn size(c: &Context) -> Size {
     match c.design.hosts.len() {
-        _ if !c.design.lock.has(Defaults::SIZED_PODS) => Size::Large,
+        _ if !c.design.lock.has(Defaults::SIZED_ADDONS) => Size::Large,
         0..=16 => Size::Small,
         17..=128 => Size::Medium,
         129..=1024 => Size::Large,

@@ -93,7 +93,7 @@ fn sriov_values(c: &Context) -> Value {
     }
 
     let resets = |ports: Ports| ports.mode.functions().is_some() && ports.needs_firmware_reset();
-    if c.design.lock.has(Defaults::SharedModels) && Ports::all(c.design).any(resets) {
+    if c.design.lock.has(Defaults::FIRMWARE_RESET) && Ports::all(c.design).any(resets) {
         values["sriovOperatorConfig"]["featureGates"] = json!({ "mellanoxFirmwareReset": true });
     }
     values

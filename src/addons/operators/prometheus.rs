@@ -186,7 +186,8 @@ fn retention(c: &Context) -> String {
 /// A volume on the design's block storage, and its size in GiB. The size does not depend on the
 /// number of hosts, because the operator does not resize existing volumes.
 fn claim(c: &Context) -> Option<(Value, u32)> {
-    let mut storages = c.design.storages.iter().filter(|_| c.design.lock.has(Defaults::SIZED_PODS));
+    let mut storages =
+        c.design.storages.iter().filter(|_| c.design.lock.has(Defaults::METRICS_ON_BLOCK_STORAGE));
     let (storage, part) = storages.find_map(|storage| {
         Some((storage, (0..=storage.parts().len()).find(|part| storage.is_block(*part))?))
     })?;

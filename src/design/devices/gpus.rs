@@ -245,7 +245,7 @@ pub fn mig_resource(profile: &str) -> String {
 /// with older defaults keeps it if no pool is harmed, because its removal restarts the device
 /// plugins.
 pub fn forced_mig_strategy(design: &Design) -> Option<&'static str> {
-    if design.lock.has(Defaults::SharedModels) {
+    if design.lock.has(Defaults::MIG_STRATEGY_PER_POOL) {
         return None;
     }
 

@@ -103,7 +103,7 @@ impl<'a> Ports<'a> {
 
     /// The SR-IOV operator reboots a node whose kernel command line lacks this argument.
     pub fn kernel_argument(self) -> Option<&'static str> {
-        (self.mode.exclusive() && self.design.lock.has(Defaults::SharedModels))
+        (self.mode.exclusive() && self.design.lock.has(Defaults::RDMA_KERNEL_ARGUMENT))
             .then_some("ib_core.netns_mode=0")
     }
 

@@ -129,7 +129,7 @@ fn node_group(c: &Compilation, id: PoolId, pool: &Pool, group: &NodeGroup, host:
     value["labels"] = json!(node.labels);
     set(&mut value, "taints", non_empty(node.taints.iter().map(taint).collect()).map(Value::Array));
     // Changing the role of a deployed node group would replace the group.
-    if !c.design.lock.has(crate::design::Defaults::RoutedFabrics) {
+    if !c.design.lock.has(crate::design::Defaults::NODES_WITHOUT_EBS_POLICY) {
         value["iam"] = json!({ "withAddonPolicies": { "ebs": true } });
     }
     value["overrideBootstrapCommand"] = yaml::text(&node_config(c, id)).into();

@@ -33,7 +33,7 @@ fn check(cx: &Context, report: &mut Report) {
                 neighbors.push((workload, group));
             }
             None if workload.user == Some(0) => {}
-            None if design.lock.has(Defaults::SharedModels) => {
+            None if design.lock.has(Defaults::DEFAULT_FS_GROUP) => {
                 report.extend(check_protected(design, workload))
             }
             None => report.extend(check_older_lock(design, workload)),

@@ -37,7 +37,7 @@ fn check(cx: &Context, report: &mut Report) {
                 .filter(|program| program.namespace == namespace)
                 .filter(|program| {
                     program.pods.is_some()
-                        || !cx.design.lock.has(crate::design::Defaults::SIZED_PODS)
+                        || !cx.design.lock.has(crate::design::Defaults::NO_SERVICE_LINKS)
                 })
                 .find_map(|program| check_program(&program, name, at)),
         );

@@ -482,7 +482,7 @@ fn cluster_policy(input: &Input) -> Document {
 /// Expands a driver branch. A locked cluster keeps its version, because an upgrade drains nodes.
 fn driver_version(design: &crate::design::Design, version: &str) -> String {
     match version {
-        "580" if design.lock.has(crate::design::Defaults::RoutedFabrics) => {
+        "580" if design.lock.has(crate::design::Defaults::NEWER_DRIVER_580) => {
             versions::DRIVER_580.into()
         }
         _ => versions::driver(version),

@@ -34,7 +34,7 @@ struct Source {
 fn provisioning(design: &Design, storage: &Storage) -> Option<Provisioning> {
     let mut provisioning = basic_provisioning(design, storage)?;
     // StorageClass parameters are immutable, so older locks keep theirs.
-    if !design.lock.has(Defaults::SharedModels) || design.keeps_export_mode(storage) {
+    if !design.lock.has(Defaults::WRITABLE_SHARES) || design.keeps_export_mode(storage) {
         return Some(provisioning);
     }
 

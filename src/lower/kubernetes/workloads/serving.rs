@@ -62,7 +62,8 @@ pub fn deployment(template: &Template) -> Document {
     let w = template.workload;
     let nodes = &template.input.compilation.nodes;
     let design = template.input.design();
-    let counts_quotas = design.lock.has(Defaults::SharedModels) || design.cluster.login.is_some();
+    let counts_quotas =
+        design.lock.has(Defaults::SURGE_RESPECTS_QUOTAS) || design.cluster.login.is_some();
     let taken =
         if counts_quotas { nodes.unused_quota(design, template.pool_id, w.queue) } else { 0 };
     let full = !nodes.has_room_beside(template.shape, taken)

@@ -230,7 +230,7 @@ impl Template<'_> {
     fn checkpoint_folder(&self, volume: VolumeId) -> Option<EnvVar> {
         let mount = self.workload.mounts.iter().find(|mount| mount.volume == volume)?;
         let is_shared = self.declared.replicas > 1
-            && self.input.design().lock.has(crate::design::Defaults::SIZED_PODS);
+            && self.input.design().lock.has(crate::design::Defaults::SEPARATE_CHECKPOINTS);
         let directory = if is_shared {
             format!("{}/{}", mount.path.trim_end_matches('/'), self.workload.name)
         } else {

@@ -45,7 +45,7 @@ impl Template<'_> {
                 .input
                 .design()
                 .lock
-                .has(Defaults::SIZED_PODS)
+                .has(Defaults::NO_SERVICE_LINKS)
                 .then_some(false),
             image_pull_secrets: non_empty(
                 self.workload

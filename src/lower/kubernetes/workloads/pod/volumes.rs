@@ -97,7 +97,8 @@ impl Template<'_> {
     /// read-only PVC, but not a read-only mount.
     fn keeps_group(&self, volume: &design::Volume) -> bool {
         let design = self.input.design();
-        if !design.lock.has(Defaults::SharedModels) || design.volume_group(self.workload).is_none()
+        if !design.lock.has(Defaults::DEFAULT_FS_GROUP)
+            || design.volume_group(self.workload).is_none()
         {
             return false;
         }

@@ -1,0 +1,160 @@
+//! Names each behavior that depends on a generation of defaults. A condition uses one of these
+//! names, and never the generation itself.
+
+use super::Defaults;
+
+impl Defaults {
+    /// An operator has one replica if only one node can run it.
+    pub(crate) const FITTED_REPLICAS: Self = Self::FewMachines;
+
+    /// A managed switch runs the operating system of its vendor.
+    pub(crate) const VENDOR_SWITCH_OS: Self = Self::FewMachines;
+
+    /// A pool with GPUs is tainted even if it has no `gpu` block.
+    pub(crate) const IMPLIED_GPU_TAINT: Self = Self::FewMachines;
+
+    /// The node network gets a router if no network declares one.
+    pub(crate) const IMPLIED_ROUTER: Self = Self::FewMachines;
+
+    /// Hosts do not bond their links to unmanaged switches.
+    pub(crate) const UNMANAGED_WITHOUT_BONDS: Self = Self::FewMachines;
+
+    /// Fabrics with spines are routed.
+    pub(crate) const ROUTED_SPINES: Self = Self::RoutedFabrics;
+
+    /// The requests of add-ons depend on the number of hosts.
+    pub(crate) const SIZED_ADDONS: Self = Self::RoutedFabrics;
+
+    /// Prometheus stores its metrics on block storage.
+    pub(crate) const METRICS_ON_BLOCK_STORAGE: Self = Self::RoutedFabrics;
+
+    /// GPU pods and Ray pods get a volume for shared memory.
+    pub(crate) const GPU_SHARED_MEMORY: Self = Self::RoutedFabrics;
+
+    /// Each replica of a job has its own checkpoint directory.
+    pub(crate) const SEPARATE_CHECKPOINTS: Self = Self::RoutedFabrics;
+
+    /// Pods get no environment variables for the Services of their namespace.
+    pub(crate) const NO_SERVICE_LINKS: Self = Self::RoutedFabrics;
+
+    /// The NVIDIA driver branch 580 selects a newer release.
+    pub(crate) const NEWER_DRIVER_580: Self = Self::RoutedFabrics;
+
+    /// The IAM role of an EKS node group has no EBS policy.
+    pub(crate) const NODES_WITHOUT_EBS_POLICY: Self = Self::RoutedFabrics;
+
+    /// The order of declarations has no effect.
+    pub(crate) const SORTED_DECLARATIONS: Self = Self::SharedModels;
+
+    /// A pod gets an `fsGroup` if it needs one to write to its volumes.
+    pub(crate) const DEFAULT_FS_GROUP: Self = Self::SharedModels;
+
+    /// The NFS and WEKA drivers do not change the group of files.
+    pub(crate) const SHARES_IGNORE_FS_GROUP: Self = Self::SharedModels;
+
+    /// Every user can write to a new volume of a file server.
+    pub(crate) const WRITABLE_SHARES: Self = Self::SharedModels;
+
+    /// The kernel command line selects the exclusive RDMA mode.
+    pub(crate) const RDMA_KERNEL_ARGUMENT: Self = Self::SharedModels;
+
+    /// The SR-IOV operator resets the firmware of the NICs that need it.
+    pub(crate) const FIRMWARE_RESET: Self = Self::SharedModels;
+
+    /// No MIG strategy is forced on all pools.
+    pub(crate) const MIG_STRATEGY_PER_POOL: Self = Self::SharedModels;
+
+    /// Node agents select a pool by its `selector`.
+    pub(crate) const AGENTS_FOLLOW_SELECTOR: Self = Self::SharedModels;
+
+    /// One rule decides which workloads can call each other.
+    pub(crate) const ONE_CALLER_RULE: Self = Self::SharedModels;
+
+    /// Pods can call the gateways that their `reaches` block allows.
+    pub(crate) const PODS_REACH_GATEWAYS: Self = Self::SharedModels;
+
+    /// Pods can reach a DNS cache in a cloud or an existing cluster.
+    pub(crate) const REACHABLE_DNS_CACHE: Self = Self::SharedModels;
+
+    /// A label selects the namespaces that Kueue manages, even without `login`.
+    pub(crate) const QUEUED_NAMESPACES: Self = Self::SharedModels;
+
+    /// A rolling update does not use the unused quota of other queues.
+    pub(crate) const SURGE_RESPECTS_QUOTAS: Self = Self::SharedModels;
+
+    /// No device gets the address of a service of the site.
+    pub(crate) const RESERVED_SITE_ADDRESSES: Self = Self::SharedModels;
+
+    /// `link_rate` does not limit the links between switches.
+    pub(crate) const FAST_TRUNKS: Self = Self::SharedModels;
+
+    /// Hosts with shared RDMA ports get addresses on an InfiniBand storage network.
+    pub(crate) const STORAGE_ON_SHARED_RAILS: Self = Self::SharedModels;
+
+    /// The generation whose blocks of pod addresses leave room for more hosts.
+    pub(crate) const GROWING_RAILS: Self = Self::Fifth;
+
+    /// The generation that lists the disks of each Ceph host, and spreads new pools over all of
+    /// them.
+    pub(crate) const PLANNED_CEPH: Self = Self::Fifth;
+
+    /// The generation that deletes the `per_host` volumes of a job with its pods.
+    pub(crate) const FREED_SCRATCH: Self = Self::Fifth;
+
+    /// Assertions read the defaults of unset fields.
+    pub(crate) const ASSERTED_DEFAULTS: Self = Self::Fifth;
+
+    /// Cables follow the cages that the library gained in version 0.6.
+    pub(crate) const REVISED_LIBRARY: Self = Self::Fifth;
+
+    /// RDMA pods on AKS get a topology file for NCCL.
+    pub(crate) const AZURE_TOPOLOGY: Self = Self::Fifth;
+
+    /// Model servers parse tool calls, and get time to finish their responses.
+    pub(crate) const COMPLETE_SERVERS: Self = Self::Fifth;
+
+    /// The entrypoint of a service can prepare its volumes, and every service has time to start.
+    pub(crate) const ORDINARY_IMAGES: Self = Self::Fifth;
+
+    /// A drained node does not use up the `restarts` of a batch job.
+    pub(crate) const FREE_DRAINS: Self = Self::Fifth;
+
+    /// The pod affinity of a declared job ignores the runs of `aic job`.
+    pub(crate) const SEPARATE_RUNS: Self = Self::Fifth;
+
+    /// A RayJob has the labels and the default values that KubeRay gives it.
+    pub(crate) const KUBERAY_DEFAULTS: Self = Self::Fifth;
+
+    /// A user's job gets the queue's time limit and a memory limit, instead of being refused.
+    pub(crate) const JOB_DEFAULTS: Self = Self::Fifth;
+
+    /// Users can create their own Secrets and TrainingRuntimes.
+    pub(crate) const DAILY_RIGHTS: Self = Self::Fifth;
+
+    /// The namespace of a queue has a quota for all of its PVCs.
+    pub(crate) const CLAIM_QUOTA: Self = Self::Fifth;
+
+    /// In a cluster with queues, a pod sees only the GPUs that it requests.
+    pub(crate) const REQUESTED_GPUS: Self = Self::Fifth;
+
+    /// Flux and Argo CD deliver each workload and each directory as a unit of its own.
+    pub(crate) const DELIVERY_UNITS: Self = Self::Fifth;
+
+    /// An autoscaled server is spread and protected like one with several replicas.
+    pub(crate) const SPREAD_AUTOSCALED: Self = Self::Fifth;
+
+    /// The files of a cloud state the reservations and node upgrades that the plan assumes.
+    pub(crate) const EXPLICIT_CLOUDS: Self = Self::Fifth;
+
+    /// The name of a ResourceClaimTemplate changes with its content, and so do the pods.
+    pub(crate) const NAMED_CLAIMS: Self = Self::Fifth;
+
+    /// In a pool of Kueue, pods outside the queues also request CPUs in proportion to their claims.
+    pub(crate) const COVERED_CLAIMS: Self = Self::Fifth;
+
+    /// Assertions count the time that ranks wait if they do not divide the batch.
+    pub(crate) const WHOLE_SEQUENCES: Self = Self::Fifth;
+
+    /// The memory limits of controllers grow with the number of nodes.
+    pub(crate) const SIZED_CONTROLLERS: Self = Self::Fifth;
+}
