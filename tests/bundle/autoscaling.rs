@@ -181,3 +181,15 @@ fn replacing_replicas_with_autoscale_restarts_nothing() {
         built(&scaled)["kubernetes/workloads/llm/deployment.yaml"].contains("PodDisruptionBudget")
     );
 }
+
+#[test]
+fn only_a_server_without_replicas_may_lack_its_metric() {
+    let allowed = "@allow(AIC1013, \"a schedule starts it\")\nworkload llm";
+    let edits = [("min = 6", "min = 0"), ("workload llm", allowed)];
+    let bundle = built(&with_edits(&design(KEDA, &[HTTP, REQUESTS]), &edits));
+
+    let scalers = of_kind(&bundle, "workloads/llm/deployment", "ScaledObject");
+    let metadata = &scalers[0]["spec"]["triggers"][0]["metadata"];
+    assert_eq!(metadata["ignoreNullValues"], "false");
+    assert!(metadata["query"].as_str().unwrap().ends_with("deployment=\"llm\"}) == 0"));
+}

@@ -123,17 +123,30 @@ impl ScaledWorkload<'_> {
     }
 
     fn trigger(&self, block: &Autoscale) -> Trigger {
-        let mut metadata = string_map([
-            ("serverAddress", prometheus(&self.input.design().cluster)),
-            ("query", query(self.input.design(), self.workload, block.metric)),
-            ("threshold", block.target.to_string()),
-        ]);
-
-        // KEDA would read a missing metric as zero load. Only a server without pods reports none.
-        if self.min > 0 {
-            metadata.insert("ignoreNullValues".into(), "false".into());
+        let mut query = query(self.input.design(), self.workload, block.metric);
+        if self.min == 0 {
+            query += &format!(" or max({}) == 0", self.replica_series());
         }
+
+        let metadata = string_map([
+            ("serverAddress", prometheus(&self.input.design().cluster)),
+            ("query", query),
+            ("threshold", block.target.to_string()),
+            // KEDA would read a missing metric as zero load.
+            ("ignoreNullValues", "false".into()),
+        ]);
         Trigger { r#type: "prometheus", metric_type: target_type(block), metadata }
+    }
+
+    /// The desired replicas in kube-state-metrics. The leaders of a LeaderWorkerSet belong to a
+    /// StatefulSet with its name.
+    fn replica_series(&self) -> String {
+        let Workload { namespace, name, .. } = self.workload;
+        let (series, label) = match self.controller {
+            Controller::Deployment => ("kube_deployment_spec_replicas", "deployment"),
+            _ => ("kube_statefulset_replicas", "statefulset"),
+        };
+        format!("{series}{{namespace=\"{namespace}\", {label}=\"{name}\"}}")
     }
 
     fn metric(&self, block: &Autoscale) -> MetricSpec {
