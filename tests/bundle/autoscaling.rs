@@ -156,7 +156,10 @@ fn a_new_authority_reissues_the_certificate() {
         ["ca { secret = \"house\" }", "acme", "acme { email = \"a@example.com\" }"]
             .map(with_certificate);
 
-    assert_order(&commands(&compared(&own, &acme)), ["install.sh", "ManuallyTriggered"]);
+    assert_order(
+        &commands(&compared(&own, &acme)),
+        ["install.sh", "ManuallyTriggered", "-z \"$issuing\""],
+    );
     assert!(!commands(&compared(&acme, &contact)).contains("ManuallyTriggered"));
 }
 

@@ -20,6 +20,8 @@ pub(in crate::compare) struct AddonSteps {
     pub(super) removed_dra_driver: Option<String>,
     /// The commands that follow the installation of the add-ons.
     follow_ups: Vec<String>,
+    /// The commands that follow the new issuers of the gateways.
+    renewals: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -58,7 +60,7 @@ impl AddonSteps {
             let is_issuer =
                 change.object.as_ref().is_some_and(|name| name.starts_with("ClusterIssuer "));
             if is_issuer && change.file.starts_with("kubernetes/gateways/") {
-                steps.follow_ups.extend(reissue(sides, &change.file));
+                steps.renewals.extend(reissue(sides, &change.file));
             }
         }
         steps
@@ -138,11 +140,20 @@ fn reissue(sides: [&Side; 2], file: &str) -> Vec<String> {
         let [name, namespace] = ["name", "namespace"]
             .map(|field| shell_word(object.value["metadata"][field].as_str().unwrap_or_default()));
         let certificate = format!("certificates.cert-manager.io/{name} -n {namespace}");
+        let issuing = format!(
+            "kubectl get {certificate} -o \
+            'jsonpath={{.status.conditions[?(@.type==\"Issuing\")].status}}'"
+        );
         commands.push(format!(
-            "[ -n \"$(kubectl get {certificate} -o \
-            'jsonpath={{.status.conditions[?(@.type==\"Issuing\")].status}}')\" ] || \
+            "[ -n \"$({issuing})\" ] || \
             kubectl patch {certificate} --subresource status --type json --patch {}",
             shell_word(&patch.to_string())
+        ));
+
+        // The old certificate keeps `Ready` true. Only a success removes `Issuing`.
+        commands.push(format!(
+            "(for _ in $(seq 120); do issuing=$({issuing}) && [ -z \"$issuing\" ] && exit 0; \
+            sleep 5; done; kubectl describe {certificate}; exit 1)"
         ));
     }
     commands
@@ -186,6 +197,10 @@ impl Rollout<'_> {
             ));
         }
         task
+    }
+
+    pub(super) fn certificate_renewals(&self) -> impl Iterator<Item = Action> {
+        self.comparison.addon_steps.renewals.clone().into_iter().map(Action::Run)
     }
 
     pub(super) fn addon_follow_ups(&self) -> impl Iterator<Item = Action> {

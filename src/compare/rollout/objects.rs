@@ -163,6 +163,9 @@ impl<'a> Rollout<'a> {
         self.detach_pods(&mut task, &changes);
         self.apply_infrastructure(&mut task, &changes);
         task.actions.extend(self.addon_follow_ups());
+        if late.is_empty() {
+            task.actions.extend(self.certificate_renewals());
+        }
         self.attach_pods(&mut task, &changes);
         task.actions.extend(self.settle_ceph(&changes));
 

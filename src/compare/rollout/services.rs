@@ -245,6 +245,7 @@ impl<'a> Rollout<'a> {
         let mut task = Task::new("Switch the gateways to the new pods", &changes);
         if !changes.is_empty() {
             task.actions.push(self.apply(GATEWAYS));
+            task.actions.extend(self.certificate_renewals());
             task.checks.push(self.ready(""));
         }
         task
