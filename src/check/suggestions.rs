@@ -115,6 +115,7 @@ impl Compilation {
         };
         let is_new = |found: &&Diagnostic| {
             found.severity > Severity::Advice
+                && !is_unused_import(found)
                 && count(&after.diagnostics, found) > count(&self.diagnostics, found)
                 && self.diagnostics.iter().all(|known| known.message != found.message)
         };
@@ -125,6 +126,11 @@ impl Compilation {
             && after.diagnostics.iter().any(|found| found.message == problem.message);
         Trial { fix: fix.clone(), remains, caused }
     }
+}
+
+/// An edit that replaces a model can leave its import unused, which is no reason against the edit.
+fn is_unused_import(found: &Diagnostic) -> bool {
+    found.code == "AIC0107" && found.message.starts_with("import ")
 }
 
 fn keep_best(diagnostic: &mut Diagnostic, trials: Vec<Trial>, is_complete: bool) {
