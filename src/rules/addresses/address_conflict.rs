@@ -163,11 +163,22 @@ impl Machine {
         let (network, ip) = (&cx.design.networks[assigned.network], self.ip);
         let role =
             format!("network `{}` allocates all addresses that are not reserved", network.name);
+
+        let is_locked = assigned.owner.host().is_some_and(|host| cx.host(host).standing.is_some());
+        let help = if is_locked {
+            format!(
+                "use an address other than {ip} here, or add {ip} to `reserved` and renumber the \
+                host with `aic replan`"
+            )
+        } else {
+            format!("add a range in {} that contains {ip} to `reserved`", network.cidr)
+        };
+
         RULE.diagnostic(self.conflict_message(&owner(cx, assigned.owner)))
             .at(self.at, "already in use")
             .at(network.at.field("reserved"), role)
             .why("connections fail intermittently if two machines have the same IP address")
-            .help(format!("add a range in {} that contains {ip} to `reserved`", network.cidr))
+            .help(help)
     }
 
     fn conflict_message(&self, owner: &str) -> String {

@@ -167,11 +167,12 @@ fn overlay(fabric: &Fabric) -> Option<Diagnostic> {
     if !is_overlay(fabric) {
         return None;
     }
-    if fabric.routed().is_none() {
-        return Some(overlay_without_routes(fabric));
+
+    // A routed underlay would not help SONiC leaves.
+    match fabric.leaf.as_ref().filter(|leaf| leaf.operating_system() == SwitchOs::Sonic) {
+        Some(leaf) => Some(overlay_on_sonic(fabric, leaf)),
+        None => fabric.routed().is_none().then(|| overlay_without_routes(fabric)),
     }
-    let leaf = fabric.leaf.as_ref().filter(|leaf| leaf.operating_system() == SwitchOs::Sonic)?;
-    Some(overlay_on_sonic(fabric, leaf))
 }
 
 fn is_overlay(fabric: &Fabric) -> bool {

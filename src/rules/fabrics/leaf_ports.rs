@@ -39,11 +39,13 @@ fn to_diagnostic(fabric: &Fabric, error: &Fault) -> Option<Diagnostic> {
         }
         Fault::UpperPorts(tier, needed, have) => tier_lacks_ports(fabric, tier, needed, have),
         Fault::TooManyLeaves(leaves, radix) => many_leaves(fabric, leaves, radix),
+        Fault::Pod(_, max, rails) if max < rails => few_downlinks(fabric, max, rails),
         Fault::Pod(leaves, max, rails) if (1..=max).contains(&leaves) => {
             pod_splits_unit(fabric, leaves, rails)
         }
         Fault::Pod(leaves, max, unit) => pod_too_large(fabric, leaves, max, unit),
-        Fault::Groups { groups, leaves: 0, .. } => few_groups(fabric, groups),
+        Fault::Groups { groups, .. } if groups < 2 => few_groups(fabric, groups),
+        Fault::Groups { groups, leaves, most } if leaves <= most => many_groups(fabric, groups),
         Fault::Groups { groups, leaves, most: max } => large_groups(fabric, groups, leaves, max),
         Fault::Uplink(ref target) => no_uplink_ports(fabric, target),
         _ => return None,
@@ -54,7 +56,7 @@ fn to_diagnostic(fabric: &Fabric, error: &Fault) -> Option<Diagnostic> {
 fn may_have_alternatives(error: &Fault) -> bool {
     match error {
         Fault::LeafPorts { .. } | Fault::UpperPorts(..) | Fault::TooManyLeaves(..) => true,
-        Fault::Groups { leaves, .. } => *leaves != 0,
+        Fault::Groups { leaves, most, .. } => leaves > most,
         _ => false,
     }
 }
@@ -107,8 +109,11 @@ fn leaf_lacks_ports(fabric: &Fabric, [down, up, radix]: [i64; 3], rate: Mbps) ->
         quantity(rate),
         fabric.name
     ))
-    .at(fabric.at.field("topology"), format!("{down} host links per leaf"))
-    .at(fabric.at.field("oversubscription"), format!("{up} uplinks at {}", fabric.oversubscription))
+    .at(fabric.at.field("topology"), count_of(down as usize, "host link") + " per leaf")
+    .at(
+        fabric.at.field("oversubscription"),
+        format!("{} at {}", count_of(up as usize, "uplink"), fabric.oversubscription),
+    )
     .help(format!(
         "add leaves, increase `oversubscription`, or use a leaf with at least {} \
         ports",
@@ -117,14 +122,33 @@ fn leaf_lacks_ports(fabric: &Fabric, [down, up, radix]: [i64; 3], rate: Mbps) ->
 }
 
 fn tier_lacks_ports(fabric: &Fabric, tier: Tier, needed: i64, have: i64) -> Diagnostic {
+    let diagnostic = RULE
+        .diagnostic(format!(
+            "{} `{}` of fabric `{}` needs {needed} ports but has {have}",
+            tier.as_str(),
+            model_name(fabric, tier),
+            fabric.name
+        ))
+        .at(fabric.at.field(tier.as_str()), format!("{have} ports"))
+        .help("use a switch with more ports");
+
+    match fabric.at.set("topology.taper") {
+        Some(taper) => diagnostic.at(taper, "sets the uplinks per spine").or("increase `taper`"),
+        None if fabric.topology.is_three_tier() => diagnostic,
+        None => diagnostic.or("add a tier"),
+    }
+}
+
+fn few_downlinks(fabric: &Fabric, downlinks: i64, rails: i64) -> Diagnostic {
+    let downlinks = count_of(downlinks as usize, "downlink");
     RULE.diagnostic(format!(
-        "{} `{}` of fabric `{}` needs {needed} ports but has {have}",
-        tier.as_str(),
-        model_name(fabric, tier),
+        "fabric `{}` has {rails} rails, but each spine has only {downlinks}",
         fabric.name
     ))
-    .at(fabric.at.field(tier.as_str()), format!("{have} ports"))
-    .help("use a switch with more ports, or add a tier")
+    .at(fabric.at.field("topology"), format!("at least {rails} leaves per fat-tree pod"))
+    .at(fabric.at.field("spine"), downlinks)
+    .why("each unit of hosts has one leaf per rail, and must be in one pod")
+    .help("use a spine with more ports, or increase `taper`")
 }
 
 fn many_leaves(fabric: &Fabric, leaves: i64, radix: i64) -> Diagnostic {
@@ -177,6 +201,17 @@ fn few_groups(fabric: &Fabric, groups: i64) -> Diagnostic {
     .or("use at least two groups")
 }
 
+fn many_groups(fabric: &Fabric, groups: i64) -> Diagnostic {
+    RULE.diagnostic(format!(
+        "fabric `{}` has {groups} groups, but a group has too few uplinks to reach all other \
+        groups",
+        fabric.name
+    ))
+    .at(fabric.at.field("topology.groups"), "set here")
+    .why("a group gets at most as many links to other groups as its leaves have uplinks")
+    .help("reduce `groups`")
+}
+
 fn large_groups(fabric: &Fabric, groups: i64, leaves: i64, max: i64) -> Diagnostic {
     RULE.diagnostic(format!(
         "fabric `{}` cannot connect {groups} groups of {leaves} leaves: each spine has {max} ports \
@@ -189,11 +224,7 @@ fn large_groups(fabric: &Fabric, groups: i64, leaves: i64, max: i64) -> Diagnost
         "each leaf needs a link to every spine in its group, and each group needs a link to every \
         other group",
     )
-    .help(if leaves > max {
-        "increase `groups`, or use a spine with more ports"
-    } else {
-        "reduce `groups`, or use a spine with more ports"
-    })
+    .help("increase `groups`, or use a spine with more ports")
 }
 
 fn no_uplink_ports(fabric: &Fabric, target: &str) -> Diagnostic {

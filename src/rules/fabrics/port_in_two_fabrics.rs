@@ -58,9 +58,14 @@ fn check(cx: &Context, report: &mut Report) {
 
 fn diagnostic(cx: &Context, port: PortRef, first: &Fabric, second: &Fabric) -> Diagnostic {
     let host = cx.host(port.host);
-    let nic = host.system.devices[port.device as usize].label();
+    let device = &host.system.devices[port.device as usize];
+    let nic = device.label();
+    let has_one_port = matches!(&device.kind, DeviceKind::Nic(model) if model.ports.len() == 1);
+
     let free = free_nics(cx, port);
-    let help = if free.is_empty() {
+    let help = if free.is_empty() && has_one_port {
+        "add a NIC to the system, or remove the hosts from one fabric's `attach`".to_owned()
+    } else if free.is_empty() {
         "attach one port of the NIC to each fabric, as in `.port[0]` and `.port[1]`, or add \
         a NIC to the system"
             .to_owned()

@@ -87,6 +87,7 @@ fn diagnose(cx: &Context, error: &RackFault) -> Option<Diagnostic> {
         }
         RackFault::Taken(rack, unit, device, span) => {
             unit_occupied(&racks[*rack], *unit, device, *span, highest_used_unit(cx, *rack))
+                .help(position_help(cx, *rack))
         }
         RackFault::NoPlace(fabric, switch, span) => {
             no_switch_space(cx, &cx.design.fabrics[*fabric], switch, *span)
@@ -117,6 +118,12 @@ fn no_units(rack: &Rack, host: &Host) -> Diagnostic {
 }
 
 fn overlap(rack: &Rack, host: &Host, other: &Host) -> Diagnostic {
+    let help = if host.at.head == other.at.head {
+        "calculate a separate `position` for each host from `index`"
+    } else {
+        "choose a free position"
+    };
+
     RULE.diagnostic(format!(
         "hosts `{}` and `{}` overlap in rack `{}`",
         host.name, other.name, rack.name
@@ -124,7 +131,7 @@ fn overlap(rack: &Rack, host: &Host, other: &Host) -> Diagnostic {
     .at(host.at.field("position"), "here")
     .at(other.at.field("position"), "and here")
     .suggest(host.at.removal("position"))
-    .or("choose a free position")
+    .or(help)
 }
 
 /// Returns the highest rack unit that a host occupies, or 0 if the rack has no hosts.
@@ -147,10 +154,16 @@ fn unit_occupied(rack: &Rack, unit: i64, device: &str, span: Span, highest: i64)
     RULE.diagnostic(format!("{device} does not fit at position {unit}U in rack `{}`", rack.name))
         .at(span, "position set here")
         .at(rack.at.head, units)
-        .help(
-            "choose another unit, or remove `position` to place hosts from the bottom and \
-            switches from the top",
-        )
+}
+
+fn position_help(cx: &Context, rack: RackId) -> &'static str {
+    let is_full = |fault: &RackFault| matches!(fault, RackFault::Full(own, ..) if *own == rack);
+    if cx.topology.rack_faults.iter().any(is_full) {
+        return "increase the rack's `height`, or move equipment to another rack";
+    }
+
+    "choose another unit, or remove `position` to place hosts from the bottom and switches from \
+    the top"
 }
 
 fn no_switch_space(cx: &Context, fabric: &Fabric, switch: &str, span: Span) -> Diagnostic {

@@ -63,8 +63,10 @@ fn with_networks(
     let is_taken = design.networks.iter().any(|network| network.at.path().starts_with("rail"));
     if !is_first || is_taken || port.plane.is_some() {
         let planes = if port.plane.is_some() { " and each `plane`" } else { "" };
+        let rails =
+            if rails == 1 { "the rail".to_owned() } else { format!("each of the {rails} rails") };
         return diagnostic.help(format!(
-            "declare one network for each of the {rails} rails{planes}, as an array with \
+            "declare one network for {rails}{planes}, as an array with \
             `fabric = {}, rail = index`",
             fabric.at.path()
         ));
@@ -82,10 +84,9 @@ fn with_networks(
 fn free_prefix(design: &Design) -> u8 {
     let is_free = |second: &u8| {
         let range = ipnet::IpNet::new_assert([172, *second, 0, 0].into(), 16);
-        design
-            .networks
-            .iter()
-            .all(|network| !range.contains(&network.cidr) && !network.cidr.contains(&range))
+        let networks = design.networks.iter().map(|network| network.cidr);
+        let mut used = networks.chain(design.inner_ranges().into_iter().flatten());
+        used.all(|cidr| !range.contains(&cidr) && !cidr.contains(&range))
     };
     // Docker uses 172.17.0.0/16.
     [16].into_iter().chain(18..32).find(is_free).unwrap_or(16)

@@ -193,7 +193,7 @@ impl Sizer<'_> {
         let down = (1..=radix)
             .rev()
             .find(|down| down + self.spine_up(*down) <= radix)
-            .ok_or(Fault::UpperPorts(Tier::Spine, 2, radix))?;
+            .ok_or(Fault::UpperPorts(Tier::Spine, self.spine_up(1).saturating_add(1), radix))?;
         sizes.pods = self.pods(sizes.leaves.len() as i64, up, down)?;
         if let Some(declared) = topology.spines() {
             let planned = sizes.count(Tier::Spine) * self.fabric.planes;
