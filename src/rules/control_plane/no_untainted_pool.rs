@@ -31,5 +31,8 @@ fn all_pools_tainted(cluster: &Cluster) -> Diagnostic {
         "all pools are tainted, so operators, monitoring and the registry cannot be scheduled",
     )
     .at(cluster.at.head, "no untainted pool")
-    .help("add a pool of hosts without GPUs: `pool services { hosts = … }`")
+    .help(
+        "remove `taints` from one pool and set `taint = false` there, or add a pool without \
+        taints, such as `pool services { hosts = … }`",
+    )
 }

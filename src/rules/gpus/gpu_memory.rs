@@ -1,7 +1,7 @@
 use crate::base::{Diagnostic, Quantity, Rational, Report, Severity};
 use crate::design::devices::{Division, Gpus};
 use crate::design::model_fit::{VLLM_UTILIZATION, fraction_for};
-use crate::design::{Engine, Pool, Workload, gpu_choice};
+use crate::design::{Engine, Gpu, Pool, Workload, gpu_choice};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule, workloads};
 
@@ -20,7 +20,7 @@ fn check(cx: &Context, report: &mut Report) {
     for (_, workload, pool) in cx.workloads() {
         report.extend(check_request(workload));
         if let Some(memory) = Memory::new(cx, workload, pool)
-            && memory.request.value > memory.share().value
+            && memory.is_too_small()
         {
             report.push(memory.diagnostic(workload, pool).since(memory.since));
         }
@@ -51,14 +51,24 @@ struct Memory {
 }
 
 impl Memory {
-    /// Describes the smallest GPU that the workload's pods can get.
+    /// Describes the smallest GPU that the workload's pods can get, or the largest if all GPUs are
+    /// too small.
     fn new(cx: &Context, workload: &Workload, pool: &Pool) -> Option<Self> {
         let request = workload.gpu_memory?;
         let gpus = Gpus::of(cx.design, pool)?;
         let models = gpu_choice::models(cx.design, workload, pool)
             .unwrap_or_else(|| cx.design.gpu_models(pool));
-        let model = models.into_iter().min_by_key(|model| model.memory.value)?;
+        let smallest = models.iter().min_by_key(|model| model.memory.value)?;
+        let largest = models.iter().max_by_key(|model| model.memory.value)?;
 
+        let best = Self::of_model(workload, request, gpus, largest);
+        if best.is_too_small() {
+            return Some(best);
+        }
+        Some(Self::of_model(workload, request, gpus, smallest))
+    }
+
+    fn of_model(workload: &Workload, request: Quantity, gpus: Gpus, model: &Gpu) -> Self {
         let (label, since) = match (gpus.profile(workload.mig_profile()), gpus.division) {
             (Some(profile), _) => (
                 format!("MIG profile `{profile}`"),
@@ -74,7 +84,11 @@ impl Memory {
         let memory = gpus.memory(model, workload.mig_profile());
         let bytes = (model.memory.whole() as f64 * memory.fraction).round() as i128;
         let have = Quantity { value: Rational::from_integer(bytes), ..model.memory };
-        Some(Self { request, have, label, programs: memory.pods, since })
+        Self { request, have, label, programs: memory.pods, since }
+    }
+
+    fn is_too_small(&self) -> bool {
+        self.request.value > self.share().value
     }
 
     fn share(&self) -> Quantity {

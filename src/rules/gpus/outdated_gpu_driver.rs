@@ -24,6 +24,8 @@ const MIN_BRANCHES: [((u32, u32), u32); 5] =
 /// The last branch for Maxwell, Pascal and Volta. Source: docs.nvidia.com, "Data Center Drivers".
 const LEGACY_BRANCH: u32 = 580;
 
+const FOR_MIG: &str = "for MIG";
+
 fn check(cx: &Context, report: &mut Report) {
     report.extend(cx.pools().filter_map(|(_, pool)| check_amd(cx, pool)));
     report_all(report, cx.pools().map(|(_, pool)| check_nvidia(cx, pool)));
@@ -76,7 +78,7 @@ fn required_upgrade(
 ) -> Option<(String, &'static str)> {
     let running = first_branch(model).map(|branch| (branch.to_string(), "to run"));
     let slicing = gpu.mig.as_ref().and(model.mig_driver.clone());
-    let slicing = slicing.map(|first| (first, "for MIG"));
+    let slicing = slicing.map(|first| (first, FOR_MIG));
     running.into_iter().chain(slicing).find(|(first, _)| version.is_before(first))
 }
 
@@ -92,14 +94,19 @@ fn too_old(pool: &Pool, gpu: &PoolGpu, model: &Gpu, first: &str, purpose: &str) 
     ))
     .at(pool.at.field("gpu.driver"), "set here")
     .at(pool.at.field("hosts"), name.clone())
-    .why("the driver finds no device, so the node advertises no GPUs")
+    .why(if purpose == FOR_MIG {
+        "the driver may fail to create the MIG instances"
+    } else {
+        "the driver finds no device, so the node advertises no GPUs"
+    })
     .suggest(pool.at.edit("gpu.driver", format!("\"{branch}\"")))
 }
 
-/// The first known branch that is at least as new as `driver`.
+/// The first known branch that is at least as new as `driver`, or else the newest branch.
 fn branch(driver: &str) -> &'static str {
+    let (newest, _) = DRIVERS[DRIVERS.len() - 1];
     let mut branches = DRIVERS.iter().map(|(branch, _)| *branch);
-    branches.find(|branch| Version::parse(branch) >= Version::parse(driver)).unwrap_or("580")
+    branches.find(|branch| Version::parse(branch) >= Version::parse(driver)).unwrap_or(newest)
 }
 
 fn check_amd(cx: &Context, pool: &Pool) -> Option<Diagnostic> {

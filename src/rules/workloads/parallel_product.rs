@@ -1,4 +1,4 @@
-use crate::base::names::grouped;
+use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Edit, Parallel, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
@@ -18,14 +18,18 @@ fn check(cx: &Context, report: &mut Report) {
     for (_, workload, _) in cx.workloads() {
         let Some(parallel) = workload.parallel() else { continue };
         let gpus = gpus(workload);
-        // A model server divides its experts between the GPUs of a pipeline stage.
-        let is_served = workload.inference().is_some()
-            && parallel.dense() == gpus
-            && (gpus / parallel.pipeline.max(1)).checked_rem(parallel.expert) == Some(0);
-        if gpus > 0 && !parallel.fits(gpus) && !is_served {
+        if gpus > 0 && !fits(workload, parallel, gpus) {
             report.push(diagnostic(workload, parallel, gpus));
         }
     }
+}
+
+fn fits(workload: &Workload, parallel: &Parallel, gpus: i64) -> bool {
+    // A model server divides its experts between the GPUs of a pipeline stage.
+    let is_served = workload.inference().is_some()
+        && parallel.dense() == gpus
+        && (gpus / parallel.pipeline.max(1)).checked_rem(parallel.expert) == Some(0);
+    is_served || parallel.fits(gpus)
 }
 
 fn gpus(workload: &Workload) -> i64 {
@@ -49,26 +53,33 @@ fn fitting_degrees<'a>(workload: &'a Workload, parallel: &Parallel, gpus: i64) -
     let quotient = |ranks: i64| (ranks > 0 && gpus % ranks == 0).then(|| gpus / ranks);
     let per_stage = parallel.tensor.saturating_mul(parallel.context);
 
+    // The expert groups must also fit the new degrees.
+    let works =
+        |pipeline: i64, data: i64| fits(workload, &Parallel { pipeline, data, ..*parallel }, gpus);
+
     let at = &workload.at;
     match quotient(per_stage.saturating_mul(parallel.pipeline)) {
-        Some(data) if data != parallel.data => Some(at.edit("parallel.data", data)),
-        Some(_) => None,
+        Some(data) => works(parallel.pipeline, data).then(|| at.edit("parallel.data", data)),
         None => {
+            let pipeline = quotient(per_stage).filter(|pipeline| works(*pipeline, 1))?;
             let data = (parallel.data > 1).then(|| at.edit("parallel.data", 1));
-            Some(at.edit("parallel.pipeline", quotient(per_stage)?).and(data))
+            Some(at.edit("parallel.pipeline", pipeline).and(data))
         }
     }
 }
 
 fn diagnostic(workload: &Workload, parallel: &Parallel, gpus: i64) -> Diagnostic {
     let Workload { name, nodes, gpus: per_node, at, .. } = workload;
-    let (ranks, total) = (grouped(ranks(parallel).into()), grouped(gpus.into()));
+    let (ranks, total) = (count_of(ranks(parallel) as usize, "rank"), grouped(gpus.into()));
+    let (nodes, per_node) =
+        (count_of(*nodes as usize, "node"), count_of(*per_node as usize, "GPU"));
+
     RULE.diagnostic(format!(
-        "the `parallel` settings of workload `{name}` require {ranks} ranks, but it has {total} \
-        GPUs"
+        "the `parallel` settings of workload `{name}` require {ranks}, but it has {}",
+        count_of(gpus as usize, "GPU")
     ))
     .at(at.field("parallel"), product(parallel))
-    .at(at.field("nodes"), format!("{nodes} nodes × {per_node} GPUs = {gpus}"))
+    .at(at.field("nodes"), format!("{nodes} × {per_node} = {gpus}"))
     .why("the ranks wait for each other at start-up, or GPUs stay idle")
     .suggest(fitting_degrees(workload, parallel, gpus))
     .or(format!("choose degrees whose product is {total}"))

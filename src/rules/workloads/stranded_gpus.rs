@@ -1,3 +1,5 @@
+use super::room::Room;
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Quantity, Severity};
 use crate::design::{Pool, Workload};
 use crate::nodes::{PodShape, Resources, format_amount};
@@ -20,7 +22,7 @@ fn calculate(cx: &Context, explains_all: bool) -> Vec<Calculation> {
         if let Some(allocatable) = cx.nodes.pool_allocatable(pool) {
             out.extend(cx.nodes.pods[id].iter().filter_map(|shape| {
                 Pods { workload, pool, allocatable, shape, needs: shape.needs() }
-                    .calculation(explains_all)
+                    .calculation(cx, explains_all)
             }));
         }
     }
@@ -50,7 +52,7 @@ fn amount(resources: &Resources, name: &str) -> String {
     if name == "memory" {
         Quantity::gibibytes(amount).to_string()
     } else {
-        format!("{amount} CPUs")
+        count_of(amount as usize, "CPU")
     }
 }
 
@@ -67,7 +69,7 @@ impl Pods<'_> {
         if self.capacity("memory") < self.capacity("cpu") { "memory" } else { "cpu" }
     }
 
-    fn calculation(&self, explains_all: bool) -> Option<Calculation> {
+    fn calculation(&self, cx: &Context, explains_all: bool) -> Option<Calculation> {
         let (gpu, per_pod) = self.needs.iter().find(|(name, _)| is_gpu(name))?;
         let (by_gpus, fewest) = (self.capacity(gpu), self.capacity(self.bottleneck()));
         let strands = self.strands(fewest, by_gpus);
@@ -77,13 +79,15 @@ impl Pods<'_> {
 
         let mut calculation = Calculation::new(format!("workload `{}`", self.shape.name));
         calculation.steps = vec![self.gpu_step(gpu, *per_pod), self.bottleneck_step()];
-        calculation.fault = strands.then(|| self.diagnostic(by_gpus, (by_gpus - fewest) * per_pod));
+        calculation.fault =
+            strands.then(|| self.diagnostic(cx, by_gpus, (by_gpus - fewest) * per_pod));
         Some(calculation)
     }
 
     fn gpu_step(&self, gpu: &str, per_pod: i128) -> String {
         let (available, capacity) = (value_of(self.allocatable, gpu), self.capacity(gpu));
-        format!("a node has {available} {gpu}: enough for {capacity} pods with {per_pod} each")
+        let pods = count_of(capacity as usize, "pod");
+        format!("a node has {available} {gpu}: enough for {pods} with {per_pod} each")
     }
 
     fn bottleneck_step(&self) -> String {
@@ -91,8 +95,8 @@ impl Pods<'_> {
         let (available, per_pod) =
             (amount(self.allocatable, resource), amount(&self.needs, resource));
         format!(
-            "allocatable {resource} is {available}: enough for {} pods with {per_pod} each",
-            self.capacity(resource)
+            "allocatable {resource} is {available}: enough for {} with {per_pod} each",
+            count_of(self.capacity(resource) as usize, "pod")
         )
     }
 
@@ -101,29 +105,39 @@ impl Pods<'_> {
         fewest >= 1 && fewest < by_gpus && self.shape.count as i128 > fewest
     }
 
-    fn diagnostic(&self, by_gpus: i128, idle: i128) -> Diagnostic {
+    fn diagnostic(&self, cx: &Context, by_gpus: i128, idle: i128) -> Diagnostic {
         let resource = self.bottleneck();
         let (per_pod, available) =
             (amount(&self.needs, resource), amount(self.allocatable, resource));
         RULE.diagnostic(format!(
-            "{} leaves {idle} GPUs per node idle, because `{resource}` runs out first",
-            self.workload.part_subject(&self.shape.name)
+            "{} leaves {} per node idle, because `{resource}` runs out first",
+            self.workload.part_subject(&self.shape.name),
+            count_of(idle as usize, "GPU")
         ))
         .at(self.workload.at.field(resource), format!("{per_pod} per pod"))
         .at(self.pool.at.field("hosts"), format!("{available} allocatable per node"))
         .why("other pods cannot use the idle GPUs without CPU and memory, so the pool appears full")
-        .help(self.request_help(by_gpus))
+        .help(
+            self.request_help(cx, by_gpus)
+                .unwrap_or_else(|| format!("use hosts with more `{resource}` per GPU")),
+        )
     }
 
-    /// Suggests the largest request at which `pods` pods fit on one node.
-    fn request_help(&self, pods: i128) -> String {
+    /// Suggests the largest request at which `pods` pods fit on one node beside its DaemonSets.
+    fn request_help(&self, cx: &Context, pods: i128) -> Option<String> {
         let resource = self.bottleneck();
-        let per_pod = value_of(self.allocatable, resource) / pods.max(1);
+        let room = Room::on(cx, *self.pool.hosts.first()?)?;
+        let free = if resource == "memory" { room.bytes } else { room.millicores / 1000 };
+        let per_pod = free / pods.max(1) - value_of(&self.shape.overhead, resource);
+        if per_pod <= 0 {
+            return None;
+        }
+
         let at = &self.workload.at;
         let amount = match resource {
             "memory" if per_pod >= 1 << 30 => at.size(Quantity::gibibytes(per_pod >> 30 << 30)),
             _ => format_amount(resource, per_pod),
         };
-        format!("set `{}` or less", at.setting(resource, amount))
+        Some(format!("set `{}` or less", at.setting(resource, amount)))
     }
 }
