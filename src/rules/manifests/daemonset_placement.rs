@@ -2,11 +2,12 @@ use std::sync::Arc;
 
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::GpuVendor;
-use crate::design::{Host, HostId};
+use crate::design::{Host, HostId, Pool};
 use crate::manifests::Object;
 use crate::manifests::kinds;
 use crate::manifests::yaml::Node;
 use crate::nodes::admission::{Refusal, certainly_selects, refusal};
+use crate::nodes::pool_label;
 use crate::rules::{
     Check::Plain, Context, Coverage::*, OnManifests::*, Rule, control_plane, report_all,
 };
@@ -105,11 +106,12 @@ impl Daemon<'_> {
             host.name
         ))
         .at(self.span_of("tolerations"), format!("does not tolerate `{taint}`"))
-        .why(
-            "the DaemonSet skips tainted nodes without an event, so DESIRED is 0 and no metrics \
-            are collected",
-        )
-        .help(format!("add `tolerations: [{{ {} }}]`", toleration(taint)))
+        .why("the DaemonSet skips tainted nodes without an event")
+        .help(if self.spec.has("tolerations") {
+            format!("add `{{ {} }}` to `tolerations`", toleration(taint))
+        } else {
+            format!("add `tolerations: [{{ {} }}]`", toleration(taint))
+        })
     }
 
     fn check_non_gpu_hosts(&self) -> Option<Diagnostic> {
@@ -121,12 +123,34 @@ impl Daemon<'_> {
 
     fn on_non_gpu_host(&self, host: &Host) -> Diagnostic {
         let (daemon, host) = (&self.object.name, &host.name);
+        let label = match self.pool_of_other_vendor() {
+            Some(pool) => format!("{}: {}", pool_label(self.cx.design, pool), pool.name),
+            None => "nvidia.com/gpu.present: \"true\"".to_owned(),
+        };
+
         RULE.diagnostic(format!(
             "DaemonSet `{daemon}` needs GPUs but also runs on node `{host}`, which has none"
         ))
         .at(self.span_of("nodeSelector"), "also matches nodes without GPUs")
-        .why("NVML finds no driver, so the pod enters CrashLoopBackOff")
-        .help("add `nodeSelector: { nvidia.com/gpu.present: \"true\" }`")
+        .why("the container finds no GPU driver, so the pod enters CrashLoopBackOff")
+        .help(if self.spec.has("nodeSelector") {
+            format!("add `{label}` to `nodeSelector`")
+        } else {
+            format!("add `nodeSelector: {{ {label} }}`")
+        })
+    }
+
+    /// A pool for an AMD or Intel image. Its nodes do not have the NVIDIA labels.
+    fn pool_of_other_vendor(&self) -> Option<&Pool> {
+        let vendor =
+            self.spec.all("containers.*.image").find_map(|image| match image.as_str() {
+                name if name.contains("rocm/") => Some(GpuVendor::Amd),
+                name if name.contains("habana") => Some(GpuVendor::Intel),
+                _ => None,
+            })?;
+
+        let design = self.cx.design;
+        design.pools.iter().find(|pool| design.gpu_vendor(pool) == vendor)
     }
 }
 

@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use crate::base::{Diagnostic, Report, Severity};
 use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods};
+use crate::manifests::{Object, Pods, kinds};
 use crate::nodes::PodShape;
 use crate::rules::programs::gpus;
 
@@ -27,7 +27,7 @@ fn check(cx: &Context, report: &mut Report) {
 fn check_pods(object: &Object, pods: &Pods, shape: &PodShape) -> Option<Diagnostic> {
     let spec =
         pods.spec().filter(|spec| gpus(shape) > 1 && pods.are_built_in() && restarts(spec))?;
-    let medium = in_memory(spec).filter(|_| pods.mounts("/dev/shm") && !cleans_shm(pods))?;
+    let medium = in_memory(spec).filter(|_| !cleans_shm(pods))?;
     Some(diagnostic(object, medium))
 }
 
@@ -35,10 +35,15 @@ fn restarts(spec: &Node) -> bool {
     spec.text_at(&["restartPolicy"]) != Some("Never")
 }
 
-/// Finds the `medium` field of a memory-backed `emptyDir`.
+/// Finds the `medium` field of a memory-backed `emptyDir` that is mounted at /dev/shm.
 fn in_memory(spec: &Node) -> Option<&Arc<Node>> {
-    let mut media =
-        spec.list(&["volumes"]).iter().filter_map(|volume| volume.at(&["emptyDir", "medium"]));
+    let is_shm = |name: &str| {
+        spec.all("containers.*.volumeMounts.*")
+            .any(|mount| mount.str("mountPath") == "/dev/shm" && mount.str("name") == name)
+    };
+
+    let volumes = spec.list(&["volumes"]).iter().filter(|volume| is_shm(volume.str("name")));
+    let mut media = volumes.filter_map(|volume| volume.at(&["emptyDir", "medium"]));
     media.find(|medium| medium.text() == Some("Memory"))
 }
 
@@ -56,6 +61,12 @@ fn cleans_shm(pods: &Pods) -> bool {
 
 fn diagnostic(object: &Object, medium: &Node) -> Diagnostic {
     let (kind, name) = (&object.kind, &object.name);
+    let mut help = "run `rm -f /dev/shm/nccl-*` before the program starts".to_owned();
+    // The other controllers require `restartPolicy: Always`.
+    if [kinds::POD, kinds::JOB, kinds::CRON_JOB].into_iter().any(|kind| object.is(kind)) {
+        help += ", or set `restartPolicy: Never`";
+    }
+
     RULE.diagnostic(format!(
         "{kind} `{name}` keeps stale files in /dev/shm after a container \
         crashes"
@@ -65,8 +76,5 @@ fn diagnostic(object: &Object, medium: &Node) -> Diagnostic {
         "NCCL leaves shared memory segments behind; after several restarts, the volume is full \
             and the pod keeps crashing",
     )
-    .help(
-        "use a Job with `restartPolicy: Never`, or run `rm -f /dev/shm/nccl-*` before the \
-            program starts",
-    )
+    .help(help)
 }

@@ -1,6 +1,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{Host, HostId};
 use crate::manifests::yaml::Node;
@@ -281,11 +282,16 @@ impl AffinityCheck<'_> {
         let open = domains(self.cx, self.shape, topology_key(constraint));
         let closed = counted_domains(self.cx, spec, constraint).find(|name| !open.contains(name));
         let max_pods = open.len() as i64 * constraint.int("maxSkew")?;
-        let why = match closed {
-            Some(name) => {
-                format!("domain `{name}` counts towards `maxSkew` but has no eligible nodes")
-            }
-            None => too_few_domains(constraint, open.len())?,
+        let (why, help) = match closed {
+            Some(name) => (
+                format!("domain `{name}` counts towards `maxSkew` but has no eligible nodes"),
+                "add a `nodeSelector` for the eligible nodes, set `nodeTaintsPolicy: Honor`, or \
+                use `ScheduleAnyway`",
+            ),
+            None => (
+                too_few_domains(constraint, open.len())?,
+                "reduce `minDomains`, or add nodes in more domains",
+            ),
         };
         (self.pods.count > max_pods).then(|| {
             RULE.diagnostic_since(
@@ -298,25 +304,30 @@ impl AffinityCheck<'_> {
                     topology_key(constraint)
                 ),
             )
-            .help(
-                "add a `nodeSelector` for the eligible nodes, set `nodeTaintsPolicy: Honor`, or \
-                use `ScheduleAnyway`",
-            )
+            .help(help)
         })
     }
 
     fn too_many_pods(&self, term: &Node, count: usize, domains: usize) -> Diagnostic {
-        let (subject, key) = (self.name(), topology_key(term));
+        let (mut subject, key) = (self.name(), topology_key(term));
+        if count > self.shape.count {
+            subject += " and of other pod templates";
+        }
+
+        let fewer = format!("run at most {} with this term", count_of(domains, "pod"));
+        let remedy = match (domains, key) {
+            (0, _) => "use a `topologyKey` that the nodes have".to_owned(),
+            (_, "kubernetes.io/hostname") => format!("{fewer}, add nodes"),
+            _ => format!("{fewer}, use a narrower `topologyKey`"),
+        };
+
         RULE.diagnostic(format!(
             "{count} pods of {subject} each need a separate `{key}` domain, but the eligible nodes \
             provide {domains}"
         ))
         .at(field_span(term, "topologyKey"), "anti-affinity required here")
         .why("the remaining pods stay Pending")
-        .help(format!(
-            "set `replicas: {domains}` or fewer, use a narrower `topologyKey`, or make the \
-            anti-affinity preferred instead of required"
-        ))
+        .help(format!("{remedy}, or make the anti-affinity preferred instead of required"))
     }
 
     /// Ignores soft zone constraints in clusters without zones, because Helm charts often set them.
