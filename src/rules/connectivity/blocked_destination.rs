@@ -86,7 +86,11 @@ fn diagnostic(cx: &Context, workload: &Workload, findings: &[Finding]) -> Diagno
         diagnostic = diagnostic.fix_all(edit.insertions(&workload.at));
     }
     if let Some(block) = edit.block() {
-        steps.insert(0, format!("add `{block}` to the workload"));
+        let step = match workload.at.set("reaches") {
+            Some(_) => format!("merge `{block}` into the workload's `reaches`"),
+            None => format!("add `{block}` to the workload"),
+        };
+        steps.insert(0, step);
     }
     diagnostic.help(steps.join("; "))
 }

@@ -58,7 +58,7 @@ fn clash(
         RULE.diagnostic(message)
             .at(gateway.at.field(field), "here")
             .at(at, "also used here")
-            .why("both respond to the address, so clients reach the gateway only intermittently")
+            .why("clients cannot reliably reach a gateway at an address that has another use")
             .help("choose unused addresses, for example from the network's `reserved` range"),
     )
 }

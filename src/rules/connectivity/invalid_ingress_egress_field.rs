@@ -186,8 +186,8 @@ fn value_cases(port: &ServedPort) -> [Case; 6] {
             !is_path,
             "path",
             "has an invalid `path`",
-            "use only letters, digits and `-_.~` between slashes, and no `.` or `..` segment, as \
-            in `\"/chat\"`",
+            "start with `/`, and use only letters, digits and `-_.~` between slashes, with no \
+            empty, `.` or `..` segment, as in `\"/chat\"`",
         ),
         (
             !port.secret.as_deref().is_none_or(is_name),
@@ -199,7 +199,7 @@ fn value_cases(port: &ServedPort) -> [Case; 6] {
             !port.namespaces.iter().all(|name| is_label(name)),
             "namespaces",
             "has an invalid namespace name",
-            "use only lowercase letters, digits and `-`",
+            "use up to 63 lowercase letters and digits, with `-` allowed between them",
         ),
         (
             port.models.len() > 64
@@ -355,7 +355,7 @@ fn gateway_cases(gateway: &Gateway) -> [Case; 8] {
             !gateway.namespace.as_deref().is_none_or(is_label),
             "namespace",
             "has an invalid namespace name",
-            "use only lowercase letters, digits and `-`",
+            "use up to 63 lowercase letters and digits, with `-` allowed between them",
         ),
         (
             !gateway.annotations.keys().all(|key| is_key(key)),
@@ -420,11 +420,13 @@ fn login(cx: &Context) -> Option<crate::base::Diagnostic> {
             .iter()
             .any(|text| text.is_empty() || text.contains(|c: char| c.is_whitespace() || c == ','))
     {
+        let at = if is_url { cluster.at.field("login") } else { at };
         let error = RULE.diagnostic("the API server would refuse the OIDC settings").at(at, "here");
-        return Some(
-            error
-                .help("use an `https` issuer without a query, and values without spaces or commas"),
-        );
+        return Some(error.help(if is_url {
+            "give each field of `login` a value that is not empty and has no spaces or commas"
+        } else {
+            "use an `https` issuer without a user name, a query or a fragment"
+        }));
     }
     let is_generated =
         matches!(cluster.distribution, Kubeadm | K3s | Rke2) && !cluster.has(Existing::Kubernetes);

@@ -38,7 +38,7 @@ fn check(cx: &Context, report: &mut Report) {
         .concat();
         super::report_gateway_case(&RULE, gateway, &cases, report);
     }
-    report_all(report, cx.design.routes().iter().map(check_route));
+    report_all(report, cx.design.routes().iter().map(|route| check_route(cluster, route)));
 }
 
 /// A controller that can do this authentication, if the route's own controller cannot.
@@ -88,13 +88,29 @@ fn features(
     ]
 }
 
-fn check_route(route: &Route) -> Option<Diagnostic> {
+/// Whether the cluster can run a controller, and the controller supports all features of a route.
+fn can_serve(cluster: &Cluster, route: &Route, controller: GatewayController) -> bool {
+    let is_available = match controller {
+        _ if cluster.distribution.is_platform() => controller.is_sites(),
+        Traefik => cluster.distribution.has(Capability::Traefik),
+        Cilium => cluster.has_cilium(),
+        _ => true,
+    };
+    is_available
+        && features(route)
+            .into_iter()
+            .all(|(is_used, .., supported)| !is_used || supported.contains(&controller))
+}
+
+fn check_route(cluster: &Cluster, route: &Route) -> Option<Diagnostic> {
     let Gateway { name, controller, at, .. } = route.gateway;
     let (_, field, feature, supported) = features(route)
         .into_iter()
         .find(|(is_used, .., supported)| *is_used && !supported.contains(controller))?;
-    let supported: Vec<&str> = supported.iter().map(|other| other.as_str()).collect();
-    let other = if field == "auth" {
+
+    let usable = supported.iter().filter(|other| can_serve(cluster, route, **other));
+    let usable: Vec<&str> = usable.map(|other| other.as_str()).collect();
+    let other: String = if field == "auth" {
         "set `auth = own` if the application authenticates users".into()
     } else {
         format!("remove `{field}`")
@@ -105,7 +121,11 @@ fn check_route(route: &Route) -> Option<Diagnostic> {
         ))
         .at(route.at(field), "required here")
         .at(at.field("controller"), controller.as_str())
-        .help(format!("set `controller` to `{}`, or {other}", supported.join("` or `"))),
+        .help(if usable.is_empty() {
+            other
+        } else {
+            format!("set `controller` to `{}`, or {other}", usable.join("` or `"))
+        }),
     )
 }
 
@@ -150,10 +170,10 @@ fn controller_cases(cluster: &Cluster, gateway: &Gateway) -> [Case; 7] {
         (
             !controller.is_sites()
                 && ["class", "namespace"].iter().any(|field| gateway.at.set(field).is_some()),
-            "class",
+            if gateway.at.set("class").is_some() { "class" } else { "namespace" },
             "is installed by the bundle, but `class` and `namespace` apply only to an existing \
             controller",
-            "set `controller` to `ingress`, `nginx` or `site`",
+            "remove the field, or set `controller` to `ingress`, `nginx` or `site`",
         ),
         (
             keeps_traefik && controller != Traefik && gateway.balancer == Balancer::K3s,
@@ -204,7 +224,11 @@ fn balancer_cases(cluster: &Cluster, gateway: &Gateway) -> [Case; 6] {
             !balancer.announces() && gateway.bgp.is_some(),
             "bgp",
             "sets `bgp`, but the bundle cannot configure BGP for its load balancer",
-            "set `balancer` to `cilium` or `metallb`",
+            if is_cloud || gateway.controller.is_sites() {
+                "remove `bgp`"
+            } else {
+                "set `balancer` to `cilium` or `metallb`"
+            },
         ),
     ]
 }
