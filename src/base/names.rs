@@ -92,7 +92,7 @@ pub fn with_articles(text: String) -> String {
 
 /// Formats a count with its noun and thousands separators: `1 host`, `2 hosts`.
 pub fn count_of(n: usize, noun: &str) -> String {
-    let plural = if noun.ends_with("tch") { "es" } else { "s" };
+    let plural = if noun.ends_with("tch") || noun.ends_with("ss") { "es" } else { "s" };
     format!("{} {noun}{}", grouped(n as i128), if n == 1 { "" } else { plural })
 }
 

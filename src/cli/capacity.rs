@@ -360,7 +360,8 @@ fn display_amount(resource: &str, amount: i128) -> String {
 fn pods_line(c: &Compilation, shape: &PodShape) -> String {
     let [placed, count] = [shape.placed.len(), shape.count].map(|pods| grouped(pods as i128));
     let hosts = host_range(c, &shape.placed);
-    format!("  {:<28} {placed:>12} of {count:>12} pods  {hosts}", shape.name)
+    let noun = if shape.count == 1 { "pod" } else { "pods" };
+    format!("  {:<28} {placed:>12} of {count:>12} {noun:<4}  {hosts}", shape.name)
 }
 
 /// States whether all pods fit and, if not, which resource is insufficient.

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 use crate::Compilation;
 use crate::base::compact::Order as _;
-use crate::base::names::{device, in_numbers};
+use crate::base::names::{count_of, device, in_numbers};
 use crate::base::{SourceMap, Span};
 use crate::evidence::Observed;
 use crate::evidence::kubernetes::KubeNode;
@@ -110,7 +110,10 @@ fn assign_matrices(
         let described = described_hardware(machines, gpus, named.as_ref());
         let is_repetition = named.is_some_and(|hardware| hardware.matrix.is_some());
         if described.is_empty() && !is_repetition {
-            notes.push(format!("{path} was not used, because no other host has {gpus} GPUs"));
+            notes.push(format!(
+                "{path} was not used, because no other host has {}",
+                count_of(matrix.gpus.len(), "GPU")
+            ));
         }
         for hardware in described {
             hardware.gpus.get_or_insert(Gpus::of_matrix(gpus));

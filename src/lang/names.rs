@@ -10,6 +10,7 @@ use super::types::wanted_kinds;
 use super::value::{Binding, BindingKind, Declaration, Env, FrameKind, SystemParts, Value};
 use super::{Lang, Meaning, fault, import_place, kinds, stdlib};
 use crate::base::Span;
+use crate::base::names::count_of;
 use crate::schema::{self, Type};
 use crate::syntax::ast::Name;
 
@@ -323,7 +324,7 @@ fn describe(binding: &Binding, value: &Value) -> String {
     if let Value::Selection(selection) = value
         && !selection.single
     {
-        text.push_str(&format!("\n\n{} elements", selection.flat().count()));
+        text.push_str(&format!("\n\n{}", count_of(selection.flat().count(), "element")));
     }
     if !binding.docs.is_empty() {
         text.push_str(&format!("\n\n{}", binding.docs.join("\n")));

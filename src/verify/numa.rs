@@ -1,6 +1,7 @@
 //! Compares the NUMA nodes of `lscpu` with the design.
 
 use super::Verifier;
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Severity};
 use crate::design::{HostId, Manager, NumaPolicy, Pool, System};
 use crate::evidence::facts::Value;
@@ -46,8 +47,8 @@ fn compare(system: &System, pool: &Pool, lists: &[String]) -> Option<Difference>
     if with_cpus.len() != planned.len() {
         return Some(Difference {
             text: format!(
-                "has CPUs on {} NUMA nodes, but the design has {}",
-                with_cpus.len(),
+                "has CPUs on {}, but the design has {}",
+                count_of(with_cpus.len(), "NUMA node"),
                 planned.len()
             ),
             help: "check the NPS or SNC setting of the firmware, or set `numa_nodes` on the CPU",
@@ -58,7 +59,8 @@ fn compare(system: &System, pool: &Pool, lists: &[String]) -> Option<Difference>
     let cpuless = (lists.len() - with_cpus.len()) as i64;
     let count = (cpuless != system.cpuless_numa_nodes).then(|| Difference {
         text: format!(
-            "has {cpuless} NUMA nodes without CPUs, but the design has {}",
+            "has {} without CPUs, but the design has {}",
+            count_of(cpuless as usize, "NUMA node"),
             system.cpuless_numa_nodes
         ),
         help: "set `cpuless_numa_nodes` in the system",

@@ -113,7 +113,10 @@ impl Problem<'_> {
                 format!("runs NVLink {link} of GPU {gpu} at only {rate} GB/s")
             }
             Self::NvLinkErrors { gpu, link, count } => {
-                format!("counts {count} errors on NVLink {link} of GPU {gpu}")
+                format!(
+                    "counts {} on NVLink {link} of GPU {gpu}",
+                    count_of(*count as usize, "error")
+                )
             }
             Self::Path { from, to, found, planned } => format!(
                 "connects GPU {from} and GPU {to} with {found}, but the design has {planned}"

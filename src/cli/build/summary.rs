@@ -68,8 +68,8 @@ fn count_switches(plan: &FabricPlan) -> String {
 
 fn queue_line(queue: &Queue, c: &Compilation) -> String {
     let (requested, all) =
-        (grouped(requested_gpus(queue, c)), grouped(queue.gpus.unwrap_or(0).into()));
-    format!("  queue {:<15} {requested} of {all} GPUs requested", queue.name)
+        (grouped(requested_gpus(queue, c)), count_of(queue.gpus.unwrap_or(0) as usize, "GPU"));
+    format!("  queue {:<15} {requested} of {all} requested", queue.name)
 }
 
 /// Sums the GPU requests of a queue's workloads.

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use super::{Difference, Group, Section, Told, changed_lines, differences, sections};
 use crate::base::escape::{code, markup};
-use crate::base::names::some_of;
+use crate::base::names::{count_of, some_of};
 use crate::compare::fields::Field;
 use crate::compare::{ChangeKind, Comparison, Figure, Impact};
 
@@ -172,7 +172,7 @@ fn field_diffs(fields: &[Field], alike: bool) -> String {
         }
     }
     if omitted > 0 {
-        let _ = writeln!(out, "\n… {omitted} more fields");
+        let _ = writeln!(out, "\n… {}", count_of(omitted, "more field"));
     }
     if !alike {
         out.push_str("\nThe other objects change the same fields, with different values.\n");

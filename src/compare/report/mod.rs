@@ -198,7 +198,7 @@ pub fn changed_lines(pieces: &[Piece]) -> Vec<String> {
     let count = |piece: &Piece| piece.old.lines().count() + piece.new.lines().count();
     let more = pieces.iter().map(count).sum::<usize>() - lines.len();
     if more > 0 {
-        lines.push(format!("… {more} more lines"));
+        lines.push(format!("… {}", count_of(more, "more line")));
     }
     lines
 }

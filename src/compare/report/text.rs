@@ -167,7 +167,7 @@ impl TextWriter {
         let (diffs, omitted) = differences(fields);
         diffs.iter().for_each(|field| self.field(field));
         if omitted > 0 {
-            self.detail(&format!("… {omitted} more fields"));
+            self.detail(&format!("… {}", count_of(omitted, "more field")));
         }
         if !alike {
             self.detail("the other objects change the same fields, with different values");

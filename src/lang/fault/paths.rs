@@ -116,7 +116,7 @@ pub fn index_out_of_bounds(
     let elements = count_of(length, "element");
     Diagnostic::error("AIC0105", format!("index {index} is out of bounds: `{name}` has {elements}"))
         .at(index_span, "out of bounds")
-        .at(base, format!("{length} elements"))
+        .at(base, elements)
         .help(match length.checked_sub(1) {
             Some(last) => format!("use an index from 0 to {last}"),
             None => "add an element, or remove the index".to_owned(),

@@ -1,5 +1,5 @@
 use super::pods_with_node_cidrs;
-use crate::base::names::grouped;
+use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Cluster, Design, Pods};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
@@ -61,8 +61,8 @@ fn too_few_blocks(cluster: &Cluster, pods: &Pods, hosts: usize) -> Diagnostic {
     let (block, have) = (pods.host_prefix, blocks(pods));
     let needed = grouped(hosts as i128);
     RULE.diagnostic(format!(
-        "the pod CIDR supports {} nodes, but the design has {needed}",
-        grouped(have as i128)
+        "the pod CIDR supports {}, but the design has {needed}",
+        count_of(have as usize, "node")
     ))
     .at(cluster.at.field("pods.cidr="), block_count_label(pods))
     .at(cluster.at.field("pods.host_prefix"), format!("one /{block} per node"))

@@ -85,9 +85,9 @@ pub(crate) fn needs(cx: &Context, plane: &ControlPlane) -> [Need; 3] {
 fn too_little(plane: &ControlPlane, need: &Need, nodes: usize) -> Diagnostic {
     let Need { resource, needed, declared, unit } = need;
     let message = format!(
-        "a control plane for {} nodes should have {needed}{unit} {resource}, but this one \
+        "a control plane for {} should have {needed}{unit} {resource}, but this one \
         has {:.0}{unit}",
-        grouped(nodes as i128),
+        count_of(nodes, "node"),
         declared.unwrap_or_default()
     );
     RULE.diagnostic_since("0.5.0", plane.at.field("hosts"), message)
@@ -117,9 +117,10 @@ fn check_burst(plane: &ControlPlane, host: &Host, burst: i64) -> Option<Diagnost
 
 fn cores_step(host: &Host, nodes: usize) -> String {
     format!(
-        "{} nodes need {} cores per control plane host; `{}` has {}",
-        grouped(nodes as i128),
-        needed_cores(nodes),
+        "{} {} {} per control plane host; `{}` has {}",
+        count_of(nodes, "node"),
+        if nodes == 1 { "needs" } else { "need" },
+        count_of(needed_cores(nodes) as usize, "core"),
         host.system.name,
         cores(host)
     )
@@ -139,8 +140,8 @@ fn largest_gang(cx: &Context) -> i64 {
 
 fn binding_step(burst: i64) -> String {
     format!(
-        "{} pods created at once / {BIND_RATE:.0} bindings per second = {:.0}s",
-        grouped(burst.into()),
+        "{} created at once / {BIND_RATE:.0} bindings per second = {:.0}s",
+        count_of(burst as usize, "pod"),
         burst as f64 / BIND_RATE
     )
 }

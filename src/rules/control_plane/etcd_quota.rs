@@ -1,4 +1,4 @@
-use crate::base::names::grouped;
+use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Quantity, Severity};
 use crate::design::ControlPlane;
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
@@ -98,9 +98,9 @@ impl<'a> Etcd<'a> {
 
     fn objects_step(&self) -> String {
         format!(
-            "{} nodes × 60KiB + {} pods × 8KiB = {} (quota: {})",
-            grouped(self.nodes),
-            grouped(self.pods),
+            "{} × 60KiB + {} × 8KiB = {} (quota: {})",
+            count_of(self.nodes as usize, "node"),
+            count_of(self.pods as usize, "pod"),
             Quantity::bytes(self.need()),
             self.quota()
         )

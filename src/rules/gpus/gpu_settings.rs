@@ -1,3 +1,4 @@
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::devices::Gpus;
 use crate::design::{
@@ -46,9 +47,10 @@ fn no_settings(cx: &Context, pool: &Pool, host: &Host) -> Option<Diagnostic> {
 
 fn missing_gpu_block(pool: &Pool, system: &str, gpus: usize) -> Diagnostic {
     let name = &pool.name;
-    RULE.diagnostic(format!("pool `{name}` has {gpus} GPUs per node but no `gpu` block"))
+    let gpus = count_of(gpus, "GPU");
+    RULE.diagnostic(format!("pool `{name}` has {gpus} per node but no `gpu` block"))
         .at(pool.at.head, "`gpu { … }` is not set")
-        .at(pool.at.field("hosts"), format!("`{system}` has {gpus} GPUs"))
+        .at(pool.at.field("hosts"), format!("`{system}` has {gpus}"))
         .why("no driver or device plugin would be installed on the pool's nodes")
 }
 

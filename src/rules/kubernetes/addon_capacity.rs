@@ -1,6 +1,7 @@
 use std::collections::BTreeMap;
 
 use crate::base::compact::IntoMap as _;
+use crate::base::names::count_of;
 use crate::base::quantity::format_bytes;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Workload, WorkloadId, WorkloadWord};
@@ -105,9 +106,9 @@ fn pending(cx: &Context, pod: &PodShape) -> Diagnostic {
     let addon =
         cx.design.addons.iter().find(|addon| pod.name.split('/').next() == Some(&addon.name));
     RULE.diagnostic(format!(
-        "only {} of {} pods of add-on `{}` fit; each requests {}m of CPU and {} of memory",
+        "only {} of {} of add-on `{}` fit; each requests {}m of CPU and {} of memory",
         pod.placed.len(),
-        pod.count,
+        count_of(pod.count, "pod"),
         pod.name,
         pod.millicores(),
         format_bytes(memory(pod))

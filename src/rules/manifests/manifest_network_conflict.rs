@@ -267,7 +267,10 @@ fn too_few_addresses(cx: &Context, network: &Object, at: Span, ipam: &Value) -> 
             "assigns the same addresses on every node".to_owned()
         }
         "static" if pods > 1 => "has only one address".to_owned(),
-        _ => format!("has only {} addresses", size.filter(|size| *size < pods as u128)?),
+        _ => {
+            let size = size.filter(|size| *size < pods as u128)?;
+            format!("has only {}", count_of(size as usize, "address"))
+        }
     };
     Some(
         SMALL_IPAM_RANGE
@@ -365,7 +368,11 @@ fn too_few_blocks(pool: &Object, spec: &Node, blocks: u128, hosts: usize) -> Dia
     TOO_FEW_IP_BLOCKS
         .diagnostic(
             spec.span_at("subnet"),
-            format!("{pool} has only {blocks} blocks for {hosts} nodes"),
+            format!(
+                "{pool} has only {} for {}",
+                count_of(blocks as usize, "block"),
+                count_of(hosts, "node")
+            ),
         )
         .help("use a larger `subnet`, reduce `perNodeBlockSize`, or add a `nodeSelector`")
 }

@@ -1,3 +1,4 @@
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Host, Manager, Pool, PoolRole};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, cores, manifests, report_all};
@@ -54,12 +55,14 @@ fn nothing_left(pool: &Pool, host: &Host) -> Diagnostic {
             format!("set `cpu {{ reserved_cores = {} }}` or less", (cores / 4).max(1))
         }
         // The other pools have no declaration in which to set the field.
-        _ => format!("use hosts with more than {} cores", pool.reserved_cores),
+        _ => format!("use hosts with more than {}", count_of(pool.reserved_cores as usize, "core")),
     };
+
+    let cores = count_of(cores as usize, "core");
     RULE.diagnostic(format!(
-        "pool `{}` reserves {} of {cores} cores, which leaves none for pods",
+        "pool `{}` reserves {} of {cores}, which leaves none for pods",
         pool.name, pool.reserved_cores
     ))
-    .at(at, format!("system `{}` has {cores} cores", host.system.name))
+    .at(at, format!("system `{}` has {cores}", host.system.name))
     .help(help)
 }

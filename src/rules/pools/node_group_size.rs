@@ -33,7 +33,7 @@ fn check_pool(pool: &Pool) -> Option<Diagnostic> {
     let diagnostic = RULE
         .diagnostic(message(pool, relation, bound))
         .at(pool.at.field(&format!("nodes.{field}")), format!("{relation} {bound}"))
-        .at(pool.at.field("hosts"), format!("{hosts} hosts"));
+        .at(pool.at.field("hosts"), count_of(pool.hosts.len(), "host"));
     Some(with_bound_fix(diagnostic, pool, field, hosts))
 }
 

@@ -1,4 +1,5 @@
 use super::threads_per_core;
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Manager, Pool, Workload};
 use crate::nodes::PodShape;
@@ -64,9 +65,9 @@ impl Pods<'_> {
 
     fn message(&self) -> String {
         format!(
-            "{} requests {} CPUs, but pool `{}` allocates only whole cores of {} threads",
+            "{} requests {}, but pool `{}` allocates only whole cores of {} threads",
             self.workload.part_subject(&self.shape.name),
-            self.cpus(),
+            count_of(self.cpus() as usize, "CPU"),
             self.pool.name,
             self.threads
         )

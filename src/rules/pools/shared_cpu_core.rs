@@ -1,4 +1,5 @@
 use super::threads_per_core;
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Manager, Pool, Workload};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
@@ -35,9 +36,9 @@ fn has_partial_core(workload: &Workload, threads: i64) -> bool {
 fn diagnostic(workload: &Workload, pool: &Pool, threads: i64) -> Diagnostic {
     let label = format!("each core has {threads} threads and can be shared");
     RULE.diagnostic(format!(
-        "{} requests {} CPUs, so it gets only part of its last core",
+        "{} requests {}, so it gets only part of its last core",
         workload.subject(),
-        workload.cpu
+        count_of(workload.cpu as usize, "CPU")
     ))
     .at(workload.at.field("cpu"), "not a whole number of cores")
     .at(pool.at.field("cpu.full_cores"), label)

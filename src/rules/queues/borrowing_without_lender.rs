@@ -1,3 +1,4 @@
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::Existing;
 use crate::design::schedulers::Lending;
@@ -53,8 +54,9 @@ fn too_few_idle(cx: &Context, id: QueueId, queue: &Queue) -> Option<Diagnostic> 
     let idle = idle.max(0);
     (idle < queue.borrow).then(|| {
         RULE.diagnostic(format!(
-            "queue `{}` borrows up to {} GPUs, but its pools have only {idle} to lend",
-            queue.name, queue.borrow
+            "queue `{}` borrows up to {}, but its pools have only {idle} to lend",
+            queue.name,
+            count_of(queue.borrow as usize, "GPU")
         ))
         .at(queue.at.field("borrow"), "borrowed here")
         .help(format!("set `borrow = {idle}`"))
@@ -68,8 +70,10 @@ fn lent_too_little_in(cx: &Context, id: QueueId, stated: &PoolQuota) -> Option<D
         others.filter_map(|(other, _)| Some(quotas.in_pool(other, stated.pool)?.share.lend)).sum();
     (lent < stated.borrow && cx.whole).then(|| {
         RULE.diagnostic(format!(
-            "queue `{}` borrows up to {} GPUs in pool `{}`, but its cohort lends {lent} there",
-            queue.name, stated.borrow, cx.design.pools[stated.pool].name
+            "queue `{}` borrows up to {} in pool `{}`, but its cohort lends {lent} there",
+            queue.name,
+            count_of(stated.borrow as usize, "GPU"),
+            cx.design.pools[stated.pool].name
         ))
         .at(queue.quota_field(stated.pool, "borrow"), "borrowed here")
         .help(format!("set `borrow = {lent}`, or let another queue lend more in this pool"))
@@ -87,8 +91,9 @@ fn lends_to(lender: &Queue, queue: &Queue) -> bool {
 
 fn no_cohort(queue: &Queue) -> Diagnostic {
     RULE.diagnostic(format!(
-        "queue `{}` borrows up to {} GPUs, but it is not in a cohort",
-        queue.name, queue.borrow
+        "queue `{}` borrows up to {}, but it is not in a cohort",
+        queue.name,
+        count_of(queue.borrow as usize, "GPU")
     ))
     .at(queue.at.field("borrow"), "borrowed here")
     .help("set the same `cohort` on this queue and on the lending queue")
@@ -107,8 +112,9 @@ fn lenders<'a>(cx: &Context<'a>, id: QueueId, queue: &Queue) -> Vec<&'a Queue> {
 
 fn too_little(queue: &Queue, lenders: &[&Queue], lent: i64) -> Diagnostic {
     let diagnostic = RULE.diagnostic(format!(
-        "queue `{}` borrows up to {} GPUs, but its cohort lends {lent} in its pools",
-        queue.name, queue.borrow
+        "queue `{}` borrows up to {}, but its cohort lends {lent} in its pools",
+        queue.name,
+        count_of(queue.borrow as usize, "GPU")
     ));
     at_lenders(diagnostic.at(queue.at.field("borrow"), "borrowed here"), lenders)
         .help(format!("set `borrow = {lent}`, or increase `lend` on another queue of its pools"))
@@ -122,7 +128,8 @@ fn at_lenders(diagnostic: Diagnostic, lenders: &[&Queue]) -> Diagnostic {
 
 fn lends_too_much(queue: &Queue) -> Diagnostic {
     let (name, lent, quota) = (&queue.name, queue.lend, nominal_quota(queue));
-    RULE.diagnostic(format!("queue `{name}` lends {lent} GPUs, but its quota is only {quota}"))
+    let lent = count_of(lent as usize, "GPU");
+    RULE.diagnostic(format!("queue `{name}` lends {lent}, but its quota is only {quota}"))
         .at(queue.at.field("lend"), "lent here")
         .at(queue.at.field("gpus"), format!("the quota is {quota}"))
         .help(at_most("lend", quota))

@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use crate::base::compact::Order as _;
-use crate::base::names::{grouped, list_of};
+use crate::base::names::{count_of, grouped, list_of};
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::PoolId;
 use crate::manifests::kinds;
@@ -66,7 +66,7 @@ fn check_pools(cx: &Context, ids: &[PoolId]) -> Option<Diagnostic> {
         diagnostic = diagnostic.at(queue.quota_field(share.pool, "gpus"), share.gpus.to_string());
     }
     for pool in pools {
-        let label = format!("{} GPUs", grouped(gpus_of_pool(cx.design, pool).into()));
+        let label = count_of(gpus_of_pool(cx.design, pool) as usize, "GPU");
         diagnostic = diagnostic.at(pool.at.field("hosts"), label);
     }
     let only = match quotas[..] {
@@ -76,7 +76,10 @@ fn check_pools(cx: &Context, ids: &[PoolId]) -> Option<Diagnostic> {
     Some(
         diagnostic
             .why("admitted jobs fit on no node, so they consume quota while they wait")
-            .help(format!("reduce the quotas to at most {total} GPUs in total"))
+            .help(format!(
+                "reduce the quotas to at most {} in total",
+                count_of(gpus as usize, "GPU")
+            ))
             .fix(only, gpus.to_string()),
     )
 }
@@ -94,6 +97,6 @@ fn check_manifests(cx: &Context) -> Option<Diagnostic> {
             at,
             format!("queue quotas total {promised} GPUs, but the cluster has {total}"),
         )
-        .help(format!("reduce the quotas to at most {total} GPUs in total"))
+        .help(format!("reduce the quotas to at most {} in total", count_of(total as usize, "GPU")))
     })
 }

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::names::grouped;
+use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Preemption, Queue, QueueId, Workload};
 use crate::nodes::resources::is_gpu;
@@ -142,11 +142,11 @@ impl<'a> HeldQuota<'a> {
     }
 
     fn diagnostic(&self, requester: &Workload, message: String) -> Diagnostic {
-        let limit = grouped(self.limit.into());
+        let limit = count_of(self.limit as usize, "GPU");
         let diagnostic = RULE
             .diagnostic(message)
             .at(requester.at.head, "exceeds the remaining quota")
-            .at(self.queue.at.field("gpus"), format!("{limit} GPUs, including borrowed GPUs"))
+            .at(self.queue.at.field("gpus"), format!("{limit}, including borrowed GPUs"))
             .why("services never finish, so workloads that wait for their quota are never admitted")
             .help(match self.is_whole_pool {
                 true => {

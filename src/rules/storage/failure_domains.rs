@@ -130,13 +130,11 @@ fn even_monitors(storage: &Storage, monitors: i64) -> Diagnostic {
 }
 
 fn too_many_monitors(storage: &Storage, monitors: i64, hosts: usize) -> Diagnostic {
-    RULE.diagnostic(format!(
-        "storage `{}` has {monitors} monitors but only {hosts} hosts",
-        storage.name
-    ))
-    .at(storage.at.field("monitors"), "each monitor needs a separate host")
-    .at(storage.at.field("hosts"), format!("{hosts} hosts"))
-    .help("add hosts, or reduce `monitors`")
+    let hosts = count_of(hosts, "host");
+    RULE.diagnostic(format!("storage `{}` has {monitors} monitors but only {hosts}", storage.name))
+        .at(storage.at.field("monitors"), "each monitor needs a separate host")
+        .at(storage.at.field("hosts"), hosts)
+        .help("add hosts, or reduce `monitors`")
 }
 
 /// Returns the Ceph pools in user manifests.
@@ -212,7 +210,10 @@ fn check_longhorn(cx: &Context, class: &Object) -> Option<Diagnostic> {
         RULE.diagnostic_since(
             "0.2.0",
             class.root.span_at("parameters.numberOfReplicas"),
-            format!("{class} requests {replicas} replicas, but Longhorn has only {hosts} nodes"),
+            format!(
+                "{class} requests {replicas} replicas, but Longhorn has only {}",
+                count_of(hosts, "node")
+            ),
         )
         .help(format!("set `numberOfReplicas` to \"{hosts}\" or less"))
     })

@@ -1,4 +1,4 @@
-use crate::base::names::grouped;
+use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{Autoscale, Pool, Workload};
 use crate::manifests::kinds;
@@ -142,13 +142,13 @@ impl Bounds<'_> {
     }
 
     fn exceeds_capacity(&self, part: &Workload, pool: &Pool, capacity: i64) -> Diagnostic {
-        let (max, hosts) = (grouped(self.scale.max.into()), grouped(pool.hosts.len() as i128));
+        let (max, hosts) = (grouped(self.scale.max.into()), count_of(pool.hosts.len(), "host"));
         RULE.diagnostic(format!(
             "workload `{}` scales up to {max} replicas, but pool `{}` has capacity for {capacity}",
             part.name, pool.name
         ))
         .at(self.field("max"), "set here")
-        .at(pool.at.field("hosts"), format!("{hosts} hosts, assuming no other workloads"))
+        .at(pool.at.field("hosts"), format!("{hosts}, assuming no other workloads"))
         .why("the extra replicas stay Pending while the request queue grows")
     }
 

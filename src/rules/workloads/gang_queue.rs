@@ -1,6 +1,6 @@
 use std::collections::BTreeSet;
 
-use crate::base::names::grouped;
+use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{Controller, Scheduler, WorkloadKind, WorkloadWord};
 use crate::manifests::Object;
@@ -66,10 +66,10 @@ fn exceeds_quota(cx: &Context, request: &Request, quota: &Quota, short: &Shortfa
     let unit = if is_gpu { "GPUs" } else { &short.resource };
     let is_batch = matches!(workload.kind, WorkloadKind::Batch { .. });
     let (field, noun) = match shape.controller {
-        Controller::StatefulSet => ("replicas", "pods"),
-        _ if is_batch && request.at_least.is_some() => ("at_least", "pods"),
-        _ if is_batch => ("parallelism", "pods"),
-        _ => ("nodes", "nodes"),
+        Controller::StatefulSet => ("replicas", "pod"),
+        _ if is_batch && request.at_least.is_some() => ("at_least", "pod"),
+        _ if is_batch => ("parallelism", "pod"),
+        _ => ("nodes", "node"),
     };
     let each = short.needed / pods.max(1);
     let Share { pool, gpus, borrow, .. } = quota.share;
@@ -80,8 +80,12 @@ fn exceeds_quota(cx: &Context, request: &Request, quota: &Quota, short: &Shortfa
         ))
         .at(
             workload.at.field(field),
-            format!("{pods} {noun} × {} {unit}", format_thousandths(&short.resource, each))
-                .replace(" 1 GPUs", " 1 GPU"),
+            format!(
+                "{} × {} {unit}",
+                count_of(pods as usize, noun),
+                format_thousandths(&short.resource, each)
+            )
+            .replace(" 1 GPUs", " 1 GPU"),
         );
     diagnostic = match is_gpu {
         true => diagnostic.at(

@@ -1,4 +1,4 @@
-use crate::base::names::grouped;
+use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{MOST_JOBS, Pool, Workload};
 use crate::rules::{Check::Plain, Context, Rule, at_most, queues, report_all};
@@ -83,6 +83,6 @@ fn diagnostic(workload: &Workload, pool: &Pool) -> Diagnostic {
         workload.name, pool.name
     ))
     .at(workload.at.field("nodes"), "requested here")
-    .at(pool.at.field("hosts"), format!("{available} hosts"))
+    .at(pool.at.field("hosts"), count_of(pool.hosts.len(), "host"))
     .why("a gang that cannot fit waits forever")
 }

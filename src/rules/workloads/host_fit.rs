@@ -1,4 +1,5 @@
 use super::room::{Room, role_prefix};
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Quantity, Report, Severity, Span};
 use crate::design::HostId;
 use crate::design::WorkloadKind;
@@ -123,7 +124,7 @@ impl<'a> Part<'a> {
 
     fn cpu(&self, Shortage { requested, available, .. }: &Shortage) -> Diagnostic {
         let (workload, pool) = (&self.workload.name, self.pool);
-        let reserved = format!("{} cores reserved for the system", pool.reserved_cores);
+        let reserved = count_of(pool.reserved_cores as usize, "core") + " reserved for the system";
         let diagnostic = RULE.diagnostic(format!(
             "workload `{workload}` requests {requested} CPUs per node, but nodes in pool `{}` have \
             {available} allocatable",

@@ -1,6 +1,7 @@
 use std::collections::BTreeSet;
 
 use super::{gang_exceeds_topology_domain, gang_queue, gang_size, unplaced};
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::rules::manifest_query::{ManifestPods, has_stages};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
@@ -109,9 +110,9 @@ fn check_manifest(cx: &Context, groups: &[ManifestPods]) -> Option<Diagnostic> {
         is_queued || group.pods.end() && group.object.queue().is_some() || has_stages(group.object);
     (!waits && super::exceeds_cluster(cx, &RULE, groups).is_none()).then(|| {
         let message = format!(
-            "{} of {} pods of {} can be scheduled while all other workloads run",
+            "{} of {} of {} can be scheduled while all other workloads run",
             group.shape.placed.len(),
-            group.shape.count,
+            count_of(group.shape.count, "pod"),
             group.object
         );
         RULE.diagnostic_since("0.2.0", group.count_span(), message)

@@ -131,9 +131,9 @@ impl Unplaced<'_> {
 
     fn message(&self) -> String {
         let PodShape { name, placed, count, .. } = self.shape;
-        let placed = placed.len();
+        let (placed, pods) = (placed.len(), count_of(*count, "pod"));
         format!(
-            "{placed} of {count} pods of workload `{name}` can be scheduled while all other \
+            "{placed} of {pods} of workload `{name}` can be scheduled while all other \
             workloads run"
         )
     }

@@ -176,7 +176,7 @@ fn check_mpi_slots(job: &Object) -> Option<Diagnostic> {
         RULE.diagnostic_since(
             "0.2.0",
             at,
-            format!("{job} starts {ranks} ranks but has only {slots} slots"),
+            format!("{job} starts {ranks} ranks but has only {}", count_of(slots as usize, "slot")),
         )
         .help("set `-np` to the number of workers × `slotsPerWorker`")
     })

@@ -1,4 +1,5 @@
 use super::process_count_mismatch::TENSOR;
+use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{Parallel, System, Workload};
 use crate::rules::programs::Program;
@@ -128,7 +129,7 @@ impl Group<'_> {
             }
             Medium::Pcie => format!("NVLink does not connect each group in system `{name}`"),
             _ if self.ranks.rack_domain.is_some() => "nothing keeps a group in one rack".into(),
-            _ => format!("a group spans pods of {} GPUs", self.program.gpus),
+            _ => format!("a group spans pods of {}", count_of(self.program.gpus as usize, "GPU")),
         }
     }
 

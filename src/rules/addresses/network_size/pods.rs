@@ -98,15 +98,15 @@ impl Rail<'_> {
 
     fn too_small(&self, needed: u128) -> Diagnostic {
         let demand = self.pods.demand;
-        let free = grouped(self.pods.free as i128);
+        let free = count_of(self.pods.free as usize, "address");
         let blocks = if self.pods.free >= needed { " in whole blocks" } else { "" };
         RULE.diagnostic(format!(
-            "network `{}` has {free} addresses for pods, but the pods on {} need {}{blocks}",
+            "network `{}` has {free} for pods, but the pods on {} need {}{blocks}",
             self.network.name,
             count_of(demand.hosts as usize, "host"),
             grouped(needed as i128)
         ))
-        .at(self.network.at.field("cidr"), format!("{free} free addresses"))
+        .at(self.network.at.field("cidr"), count_of(self.pods.free as usize, "free address"))
         .at(self.pool.at.field("rdma"), format!("{} per host", demand.needed))
         .help("use a larger range for `cidr`")
     }
