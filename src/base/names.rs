@@ -124,6 +124,19 @@ pub(crate) fn device_key(name: &str) -> std::borrow::Cow<'_, str> {
     name.split('.').next().filter(|_| has_domain).unwrap_or(name).to_lowercase().into()
 }
 
+/// The device that a file or one of its directories is named after, as in `gpu-1/ibstat.txt` or
+/// `gpu-1-ibstat.txt`. `find` looks up a name in lower case.
+pub(crate) fn named_in_path<T>(path: &str, find: impl Fn(&str) -> Option<T>) -> Option<T> {
+    for part in path.to_lowercase().rsplit('/') {
+        let mut prefixes =
+            std::iter::successors(Some(part), |name| Some(name.rsplit_once(['.', '-', '_'])?.0));
+        if let Some(device) = prefixes.find_map(&find) {
+            return Some(device);
+        }
+    }
+    None
+}
+
 /// Returns a natural sort key, so that `leaf-9` sorts before `leaf-10`.
 pub fn in_numbers(name: &str) -> Vec<(u64, &[u8])> {
     let parts = name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());

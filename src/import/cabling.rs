@@ -2,8 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use petgraph::graphmap::UnGraphMap;
+
 use super::draft::Names;
 use super::machine::{Machine, index_by_name};
+use super::models::{Models, Needs, Port, library_switches};
 use crate::base::compact::Order as _;
 use crate::base::escape::free_cell;
 use crate::base::names::{device, in_numbers};
@@ -16,7 +19,7 @@ pub struct Fabric {
     /// The name of the hosts' NICs in this fabric.
     pub nic_name: String,
     pub nic: &'static str,
-    pub switch: &'static str,
+    pub switch: String,
     pub csv: String,
 }
 
@@ -38,26 +41,37 @@ fn is_infiniband(name: Option<&str>, cable: &CableRow) -> bool {
 
 /// Groups the cables into fabrics, omitting fabrics without hosts. Records each host's port count
 /// under the fabric's index in the result. Fills an empty `machines` from the cable lists.
-pub fn fabrics(observed: &Observed, machines: &mut Vec<Machine>, names: &mut Names) -> Vec<Fabric> {
+pub fn collect<'a>(observed: &'a Observed, machines: &mut Vec<Machine>) -> Vec<Cabling<'a>> {
     if machines.is_empty() {
         machines.extend(host_names(observed).into_iter().map(Machine::new));
     }
     let hosts = index_by_name(machines);
 
-    let mut fabrics = Vec::new();
-    for (group, cables) in groups(observed) {
-        let name = names.take(group.name);
-        let cabling = Cabling::new(cables, &hosts);
+    let mut cablings = Vec::new();
+    for (group, cables) in groups(observed, &hosts) {
+        let cabling = Cabling::new(&group, cables, &hosts);
         if cabling.ports.is_empty() {
             continue;
         }
 
         for (host, ports) in &cabling.ports {
-            machines[hosts[host]].hardware.ports.insert(fabrics.len(), ports.len());
+            machines[hosts[host]].hardware.ports.insert(cablings.len(), ports.len());
         }
+        cablings.push(cabling);
+    }
+    cablings
+}
+
+/// Names the fabrics, and guesses their hardware.
+pub fn fabrics(cablings: &[Cabling], names: &mut Names) -> Vec<Fabric> {
+    let switches = std::cell::LazyCell::new(library_switches);
+
+    let mut fabrics = Vec::new();
+    for cabling in cablings {
+        let name = names.take(cabling.name);
         let nic_name = format!("{name}_nic");
-        let (nic, switch) = models(group.is_infiniband, cabling.host_rate);
-        let kind = if group.is_infiniband { "infiniband" } else { "ethernet" };
+        let Models { nic, switch } = cabling.needs.guess(&switches);
+        let kind = if cabling.needs.is_infiniband { "infiniband" } else { "ethernet" };
         fabrics.push(Fabric { csv: cabling.csv(&nic_name), name, kind, nic_name, nic, switch });
     }
     fabrics
@@ -78,36 +92,72 @@ fn host_names(observed: &Observed) -> BTreeSet<&str> {
 struct Group<'a> {
     name: &'a str,
     is_infiniband: bool,
+    /// If the list names no fabric, the set of connected switches.
+    network: Option<usize>,
 }
 
-fn groups(observed: &Observed) -> BTreeMap<Group<'_>, Vec<&CableRow>> {
+fn groups<'a>(
+    observed: &'a Observed,
+    hosts: &BTreeMap<String, usize>,
+) -> BTreeMap<Group<'a>, Vec<&'a CableRow>> {
+    let networks = connected_switches(observed, hosts);
+
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for (name, cable) in &observed.cables {
+        let network = cable.ends.iter().find_map(|end| networks.get(&device(&end.device)).copied());
+        let network = network.filter(|_| name.is_none());
+
         let is_infiniband = is_infiniband(name.as_deref(), cable);
         let name = name.as_deref().unwrap_or(if is_infiniband { "compute" } else { "lan" });
-        groups.entry(Group { name, is_infiniband }).or_default().push(cable);
+        groups.entry(Group { name, is_infiniband, network }).or_default().push(cable);
     }
     groups
 }
 
-struct Cabling<'a> {
+/// Numbers the sets of switches that cables join. A switch that has only hosts gets no number,
+/// because it can be one rail or one half of a pair.
+fn connected_switches(
+    observed: &Observed,
+    hosts: &BTreeMap<String, usize>,
+) -> BTreeMap<String, usize> {
+    let mut trunks = BTreeSet::new();
+    for (_, cable) in &observed.cables {
+        let ends = cable.ends.each_ref().map(|end| device(&end.device));
+        if ends.iter().all(|name| !hosts.contains_key(name)) {
+            trunks.insert(ends);
+        }
+    }
+    let graph = UnGraphMap::<&String, ()>::from_edges(trunks.iter().map(|[a, b]| (a, b)));
+
+    let mut numbers = BTreeMap::new();
+    for (number, switches) in petgraph::algo::kosaraju_scc(&graph).into_iter().rev().enumerate() {
+        numbers.extend(switches.into_iter().map(|name| (name.clone(), number)));
+    }
+    numbers
+}
+
+/// The facts about one fabric.
+pub struct Cabling<'a> {
+    name: &'a str,
     cables: Vec<&'a CableRow>,
     /// The sorted ports of each host.
     ports: BTreeMap<String, Vec<&'a str>>,
-    /// The highest rate of a host's cable, in Mb/s.
-    host_rate: Option<u32>,
+    needs: Needs<'a>,
 }
 
 impl<'a> Cabling<'a> {
-    fn new(cables: Vec<&'a CableRow>, hosts: &BTreeMap<String, usize>) -> Self {
+    fn new(group: &Group<'a>, cables: Vec<&'a CableRow>, hosts: &BTreeMap<String, usize>) -> Self {
         let mut ports = BTreeMap::<_, Vec<&str>>::new();
-        let mut host_rate = None;
+        let mut needs =
+            Needs { is_infiniband: group.is_infiniband, host_rate: None, ports: BTreeSet::new() };
         for cable in &cables {
             for end in &cable.ends {
                 let name = device(&end.device);
                 if hosts.contains_key(&name) {
                     ports.entry(name).or_default().push(&end.port);
-                    host_rate = host_rate.max(cable.rate);
+                    needs.host_rate = needs.host_rate.max(cable.rate);
+                } else {
+                    needs.ports.insert(Port { name: &end.port, rate: cable.rate });
                 }
             }
         }
@@ -116,7 +166,7 @@ impl<'a> Cabling<'a> {
             ports.order_by_key(|port| in_numbers(port));
             ports.dedup();
         }
-        Self { cables, ports, host_rate }
+        Self { name: group.name, cables, ports, needs }
     }
 
     fn nic_number(&self, end: &CableEnd) -> Option<usize> {
@@ -140,19 +190,5 @@ impl<'a> Cabling<'a> {
             csv.push('\n');
         }
         csv
-    }
-}
-
-/// A NIC and a switch for a rate in Mb/s.
-fn models(is_infiniband: bool, rate: Option<u32>) -> (&'static str, &'static str) {
-    match (is_infiniband, rate.map(|rate| rate / 1000)) {
-        (true, Some(..=200)) => ("connectx_6", "qm8700"),
-        (true, _) => ("connectx_7", "qm9700"),
-        (false, Some(..=1)) => ("ethernet_1g", "switch_1g"),
-        (false, Some(..=10)) => ("ethernet_10g", "switch_10g"),
-        (false, Some(..=25)) => ("ethernet_25g", "switch_25g"),
-        (false, Some(..=100) | None) => ("ethernet_100g", "sn4600c"),
-        (false, Some(..=200)) => ("connectx_6", "sn5600"),
-        (false, _) => ("connectx_7", "sn5600"),
     }
 }

@@ -1,19 +1,20 @@
 //! Describes each host from the evidence.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::gpus::{Gpus, INSTANCE_TYPE, Library};
 use crate::base::compact::IntoMap as _;
 use crate::base::names::device;
 use crate::base::sheet::key;
 use crate::evidence::Observed;
-use crate::evidence::facts::Value;
 use crate::evidence::kubernetes::{KubeNode, Unhealthy};
 
 /// The properties that hosts with the same `system` share.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Hardware {
     pub threads: Option<i128>,
+    /// The CPU list of each NUMA node, from `lscpu`.
+    pub numa_nodes: Vec<String>,
     pub is_arm: bool,
     pub has_siblings: Option<bool>,
     /// The least memory, in bytes, among the hosts that differ by less than 2 %.
@@ -51,8 +52,11 @@ impl<'a> Machine<'a> {
 }
 
 /// The hosts in node dumps and inventories.
-pub fn machines<'a>(observed: &'a Observed, notes: &mut Vec<String>) -> Vec<Machine<'a>> {
-    let library = Library::load();
+pub fn machines<'a>(
+    observed: &'a Observed,
+    library: &Library,
+    notes: &mut Vec<String>,
+) -> Vec<Machine<'a>> {
     let mut machines = Vec::new();
     for (name, node) in nodes_by_name(observed, notes) {
         for Unhealthy { resource, healthy, installed } in node.unhealthy() {
@@ -61,11 +65,10 @@ pub fn machines<'a>(observed: &'a Observed, notes: &mut Vec<String>) -> Vec<Mach
                 design has {installed}"
             ));
         }
-        machines.push(of_node(&library, node));
+        machines.push(of_node(library, node));
     }
 
     add_inventory(observed, &mut machines, notes);
-    round_memory(&mut machines);
     machines
 }
 
@@ -109,36 +112,8 @@ fn add_inventory(observed: &Observed, machines: &mut Vec<Machine>, notes: &mut V
     }
 }
 
-/// Identifies GPUs without a library model from the host's `nvidia-smi` report. GPUs without a
-/// product name also use the reports of other hosts, if all reports agree.
-pub fn add_reported_gpus(observed: &Observed, machines: &mut [Machine]) {
-    let library = Library::load();
-    let mut products = BTreeMap::new();
-    for fact in &observed.facts {
-        if let Value::Gpus(gpus) = &fact.value
-            && let Some(gpu) = gpus.first()
-            && !gpu.name.is_empty()
-        {
-            products.insert(device(&fact.host), gpu.name.replace(' ', "-"));
-        }
-    }
-    let is_uniform = BTreeSet::from_iter(products.values()).len() == 1;
-
-    for machine in machines {
-        let Some(gpus @ Gpus { model: None, .. }) = &mut machine.hardware.gpus else { continue };
-        let mut product = products.get(&device(&machine.name));
-        if is_uniform && gpus.product.is_empty() {
-            product = products.values().next();
-        }
-        if let Some(product) = product {
-            gpus.model = library.by_label(product).map(|gpu| gpu.name.clone());
-            gpus.product.clone_from(product);
-        }
-    }
-}
-
 /// The kernel reserves slightly different amounts of memory on equal hosts.
-fn round_memory(machines: &mut [Machine]) {
+pub fn round_memory(machines: &mut [Machine]) {
     let mut sizes =
         Vec::from_iter(machines.iter_mut().filter_map(|machine| machine.hardware.memory.as_mut()));
     sizes.sort_unstable();

@@ -14,6 +14,7 @@ pub fn gpu_model(
     draft: &mut Draft,
     names: &mut Names,
     gpus: &Gpus,
+    nvlinks: u32,
     notes: &mut Vec<String>,
 ) -> String {
     if let Some(model) = &gpus.model {
@@ -26,16 +27,21 @@ pub fn gpu_model(
         product => format!("the library has no GPU {}; check `{name}`", quoted(product)),
     });
 
-    if gpus.mebibytes.is_none() {
-        draft.assume("the memory size.");
-    }
-    draft.line(format!(
-        "gpu {name} {{ vendor = {}, memory = {}MiB, product_label = {}{} }}",
+    let mut fields = format!(
+        "vendor = {}, memory = {}MiB, product_label = {}",
         gpus.vendor,
         gpus.mebibytes.unwrap_or(16 << 10),
         list(Some(&gpus.product).filter(|product| !product.is_empty())),
-        if gpus.mebibytes.is_none() { ", source = \"assumed\"" } else { "" }
-    ));
+    );
+    if gpus.mebibytes.is_none() {
+        draft.assume("the memory size.");
+        fields += ", source = \"assumed\"";
+    }
+    if nvlinks > 0 {
+        draft.assume("the rate of an NVLink.");
+        fields += &format!(", nvlink {{ links = {nvlinks}, rate = 25GB/s }}");
+    }
+    draft.line(format!("gpu {name} {{ {fields} }}"));
     name
 }
 
@@ -45,6 +51,8 @@ struct CpuList {
     threads: i128,
     /// The second threads of all cores form a second range.
     has_siblings: bool,
+    /// Consecutive numbers are on different sockets, as in `0,2,4`.
+    alternates: bool,
 }
 
 impl CpuList {
@@ -56,22 +64,16 @@ impl CpuList {
                 threads += i128::from(last.saturating_sub(first)) + 1;
             }
         }
-        (threads > 0).then_some(Self { threads, has_siblings: text.split(',').count() == 2 })
+
+        let ranges = text.split(',').count();
+        let alternates = ranges > 2 && !text.contains('-');
+        (threads > 0).then_some(Self { threads, has_siblings: ranges == 2, alternates })
     }
 }
 
 /// The kernel and the file system keep about 2 % of the installed size.
 fn installed(usable_bytes: i128) -> i128 {
     usable_bytes * 100 / 98
-}
-
-/// The distinct CPU affinities of the GPUs. Each stands for one NUMA node.
-fn numa_nodes(matrix: &Matrix) -> Vec<&str> {
-    let mut nodes: Vec<&str> = Vec::new();
-    for row in &matrix.gpus {
-        nodes.extend(Some(&*row.cpus).filter(|cpus| !nodes.contains(cpus)));
-    }
-    nodes
 }
 
 pub struct System<'a> {
@@ -102,6 +104,18 @@ impl System<'_> {
 
     fn hardware(&self) -> &Hardware {
         &self.hosts[0].hardware
+    }
+
+    /// The CPU list of each NUMA node that has CPUs. A matrix shows only the nodes with GPUs.
+    fn numa_nodes(&self) -> Vec<&str> {
+        let all = self.hardware().numa_nodes.iter().map(String::as_str);
+        let mut nodes = Vec::from_iter(all.filter(|cpus| !cpus.is_empty()));
+        if nodes.is_empty() {
+            for row in self.matrix.iter().flat_map(|matrix| &matrix.gpus) {
+                nodes.extend(Some(&*row.cpus).filter(|cpus| !nodes.contains(cpus)));
+            }
+        }
+        nodes
     }
 
     fn memory(&self, draft: &mut Draft) {
@@ -138,22 +152,33 @@ impl System<'_> {
         }
         draft.line(format!("gpu[{}] : {model}", gpus.count));
 
-        let Some(matrix) = self.matrix else { return draft.line("link cpu[0] -- gpu : pcie") };
+        let Some(matrix) = self.matrix else {
+            if !self.hardware().numa_nodes.is_empty() {
+                draft.assume("the GPU links. Import `nvidia-smi topo -m` to add them.");
+            }
+            return draft.line("link cpu[0] -- gpu : pcie");
+        };
         matrix_nics(draft, matrix);
-        PcieTree(matrix).write(draft);
+        PcieTree { matrix, numa_nodes: self.numa_nodes() }.write(draft);
         nvlinks(draft, matrix);
     }
 
     /// Writes the CPU sockets and their links. The Node's values take precedence over the matrix.
     fn cpus(&self, draft: &mut Draft) {
         let hardware = self.hardware();
-        let numa_nodes = self.matrix.map(numa_nodes).unwrap_or_default();
+        let numa_nodes = self.numa_nodes();
         let sockets = numa_nodes.len().max(1) as i128;
-        let listed = numa_nodes.first().copied().and_then(CpuList::parse);
+
+        // A process that is bound to one CPU sees only that CPU in the matrix.
+        let listed =
+            numa_nodes.first().copied().and_then(CpuList::parse).filter(|list| list.threads > 1);
 
         let threads = hardware.threads.or(listed.map(|list| list.threads * sockets));
         draft.assume(match (threads, self.matrix) {
             (None, _) => "the CPUs.",
+            _ if !hardware.numa_nodes.is_empty() => {
+                "one socket for each NUMA node, and the threads per core."
+            }
             (_, None) => "one NUMA node and no GPU links. Import `nvidia-smi topo -m` to add them.",
             (_, Some(_)) => "one socket for each NUMA node that has GPUs.",
         });
@@ -174,6 +199,18 @@ impl System<'_> {
         if sockets > 1 {
             draft.line(format!("for i in 1..{sockets} {{ link cpu[0] -- cpu[i] : smp }}"));
         }
+
+        match listed.filter(|_| sockets > 1) {
+            Some(list) if list.alternates => draft.line("thread_numbering = alternating"),
+            Some(list) if !list.has_siblings && per_core > 1 => {
+                draft.line("thread_numbering = adjacent")
+            }
+            _ => {}
+        }
+        let cpuless = hardware.numa_nodes.iter().filter(|cpus| cpus.is_empty()).count();
+        if cpuless > 0 {
+            draft.line(format!("cpuless_numa_nodes = {cpuless}"));
+        }
     }
 }
 
@@ -192,19 +229,22 @@ fn matrix_nics(draft: &mut Draft, matrix: &Matrix) {
 }
 
 /// The PCIe switches that a matrix shows. Devices are identified by their column.
-struct PcieTree<'a>(&'a Matrix);
+struct PcieTree<'a> {
+    matrix: &'a Matrix,
+    numa_nodes: Vec<&'a str>,
+}
 
 impl PcieTree<'_> {
     fn gpus(&self) -> Range<usize> {
-        0..self.0.gpus.len()
+        0..self.matrix.gpus.len()
     }
 
     fn nics(&self) -> Range<usize> {
-        self.gpus().end..self.gpus().end + self.0.nics.len()
+        self.gpus().end..self.gpus().end + self.matrix.nics.len()
     }
 
     fn path(&self, gpu: usize, device: usize) -> &str {
-        &self.0.gpus[gpu].paths[device]
+        &self.matrix.gpus[gpu].paths[device]
     }
 
     fn is_close(&self, gpu: usize, device: usize) -> bool {
@@ -222,7 +262,11 @@ impl PcieTree<'_> {
     }
 
     fn socket_of_gpu(&self, gpu: usize) -> usize {
-        numa_nodes(self.0).iter().position(|cpus| *cpus == self.0.gpus[gpu].cpus).unwrap_or(0)
+        let own = &self.matrix.gpus[gpu].cpus;
+
+        // `nvidia-smi` shortens a long CPU list.
+        let exact = self.numa_nodes.iter().position(|cpus| cpus == own);
+        exact.or_else(|| self.numa_nodes.iter().position(|cpus| cpus.starts_with(own))).unwrap_or(0)
     }
 
     fn socket_of_nic(&self, nic: usize) -> usize {
@@ -262,28 +306,39 @@ impl PcieTree<'_> {
     }
 }
 
-fn nvlinks(draft: &mut Draft, matrix: &Matrix) {
-    let gpus = matrix.gpus.len();
-    let links_between = |a: usize, b: usize| matrix.gpus[a].paths[b].strip_prefix("NV");
-    let mut direct = Vec::new();
-    for a in 0..gpus {
-        for b in a + 1..gpus {
-            if let Some(links) = links_between(a, b) {
-                direct.push(format!("link gpu[{a}] -- gpu[{b}] : nvlink {{ links = {links} }}"));
-            }
-        }
-    }
+fn links_between(matrix: &Matrix, a: usize, b: usize) -> Option<u32> {
+    matrix.gpus[a].paths[b].strip_prefix("NV")?.parse().ok()
+}
 
-    // If all pairs of more than four GPUs are linked, the host has an NVSwitch.
-    if gpus > 4
-        && direct.len() == gpus * (gpus - 1) / 2
-        && let Some(links) = links_between(0, 1)
-    {
+/// If all pairs of more than four GPUs have equal links, these links lead to an NVSwitch.
+fn links_to_switch(matrix: &Matrix) -> Option<u32> {
+    let gpus = Some(matrix.gpus.len()).filter(|gpus| *gpus > 4)?;
+    let links = links_between(matrix, 0, 1);
+    links.filter(|_| (0..gpus).all(|a| (0..a).all(|b| links_between(matrix, b, a) == links)))
+}
+
+/// The highest number of NVLinks that one GPU uses.
+pub fn nvlinks_per_gpu(matrix: &Matrix) -> u32 {
+    let gpus = 0..matrix.gpus.len();
+    let direct = |a| gpus.clone().filter_map(|b| links_between(matrix, a, b)).sum();
+    links_to_switch(matrix).or(gpus.clone().map(direct).max()).unwrap_or(0)
+}
+
+fn nvlinks(draft: &mut Draft, matrix: &Matrix) {
+    if let Some(links) = links_to_switch(matrix) {
         draft.line("nvswitch[1]");
         draft.optional("nvlink", format!("link gpu -- nvswitch : nvlink {{ links = {links} }}"));
         return;
     }
-    for line in direct {
-        draft.optional("nvlink", line);
+
+    for a in 0..matrix.gpus.len() {
+        for b in a + 1..matrix.gpus.len() {
+            if let Some(links) = links_between(matrix, a, b) {
+                draft.optional(
+                    "nvlink",
+                    format!("link gpu[{a}] -- gpu[{b}] : nvlink {{ links = {links} }}"),
+                );
+            }
+        }
     }
 }

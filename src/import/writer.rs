@@ -80,7 +80,7 @@ impl<'a> Writer<'a> {
         let systems = self.write_systems(&mut draft, &mut names, notes);
         let host_arrays = write_hosts(&mut draft, &mut names, &mut pools, &systems);
         write_control_plane(&mut draft, &host_arrays);
-        self.write_fabrics(&mut draft, &host_arrays);
+        self.write_fabrics(&mut draft, &host_arrays, first_pass);
         self.write_pools(&mut draft, &pools, first_pass);
         draft.append(queues);
 
@@ -141,17 +141,21 @@ impl<'a> Writer<'a> {
         for (hardware, hosts) in group_by(self.machines, |machine| &machine.hardware) {
             draft.line("");
 
+            let matrix = hardware.matrix.and_then(|index| self.observed.matrices().nth(index));
+            let nvlinks = matrix.map_or(0, system::nvlinks_per_gpu);
+
             // A GPU that the library lacks is declared once, before its first system.
             let mut gpu = None;
             if let Some(gpus) = &hardware.gpus {
-                let model = gpu_models.entry((gpus.vendor, &gpus.product, &gpus.model));
+                let model = gpu_models.entry((gpus.vendor, &gpus.product, &gpus.model, nvlinks));
                 gpu = Some(
-                    model.or_insert_with(|| system::gpu_model(draft, names, gpus, notes)).clone(),
+                    model
+                        .or_insert_with(|| system::gpu_model(draft, names, gpus, nvlinks, notes))
+                        .clone(),
                 );
             }
 
             let name = names.take(&format!("{}_server", gpu.as_deref().unwrap_or("cpu")));
-            let matrix = hardware.matrix.and_then(|index| self.observed.matrices().nth(index));
             let system = System { name, hosts: &hosts, gpu, matrix, fabrics: self.fabrics };
             system.write(draft);
             systems.insert(hardware, system.name);
@@ -159,18 +163,26 @@ impl<'a> Writer<'a> {
         systems
     }
 
-    fn write_fabrics(&self, draft: &mut Draft, host_arrays: &[HostArray]) {
+    fn write_fabrics(
+        &self,
+        draft: &mut Draft,
+        host_arrays: &[HostArray],
+        first_pass: Option<&Compilation>,
+    ) {
         for (index, Fabric { name, kind, switch, nic_name, csv, .. }) in
             self.fabrics.iter().enumerate()
         {
             let attached =
                 host_arrays.iter().filter(|array| array.hardware.ports.contains_key(&index));
             let ports = Vec::from_iter(attached.map(|array| format!("{}.{nic_name}", array.name)));
-            let fields = format!(
+            let mut fields = format!(
                 "attach = {}, leaf = {switch}, spine = {switch}, cabling = \"{name}.csv\", \
                 existing = true",
                 references(&ports)
             );
+            if let Some(ratio) = oversubscription(first_pass, name) {
+                fields += &format!(", oversubscription = {ratio}");
+            }
 
             draft.line("");
             draft.assume("the switch model.");
@@ -200,6 +212,15 @@ impl<'a> Writer<'a> {
             pool.write(draft, &index, derived.get(&pool.hosts[0].name).copied());
         }
     }
+}
+
+/// The ratio of a fabric's cables, if it exceeds 1:1. The first pass allows any ratio to find it.
+fn oversubscription(first_pass: Option<&Compilation>, name: &str) -> Option<String> {
+    let Some(c) = first_pass else { return Some("1000:1".into()) };
+
+    let (id, _) = c.design.fabrics.with_ids().find(|(_, fabric)| fabric.at.path() == name)?;
+    let ratio = c.topology.fabrics[id].ratio?;
+    (ratio.numer() > ratio.denom()).then(|| format!("{}:{}", ratio.numer(), ratio.denom()))
 }
 
 fn with_imports(body: Draft) -> Draft {

@@ -201,19 +201,8 @@ impl<'a> Identity<'a> {
         }
     }
 
-    /// The device that a file or one of its directories is named after, as in `gpu-1/ibstat.txt` or
-    /// `gpu-1-ibstat.txt`.
     fn by_path(&self, path: &str) -> Option<Device> {
-        path.rsplit('/').find_map(|part| self.by_longest_prefix(part))
-    }
-
-    fn by_longest_prefix(&self, mut name: &str) -> Option<Device> {
-        loop {
-            if let Some(device) = self.by_name.get(&name.to_lowercase()) {
-                return Some(*device);
-            }
-            (name, _) = name.rsplit_once(['.', '-', '_'])?;
-        }
+        crate::base::names::named_in_path(path, |name| self.by_name.get(name).copied())
     }
 
     pub fn named(&self, name: &str) -> Option<Device> {

@@ -168,8 +168,7 @@ fn a_cable_list_and_a_matrix_are_imported() {
     let (code, out, errors) = aic(dir.path(), &["import", "cables.csv", "-o", "a"]);
     assert!(code == 0 && !out.contains("not imported"), "{out}{errors}");
     assert_eq!(aic(dir.path(), &["import", "topo.txt", "-o", "b"]).0, 0);
-    std::fs::rename(dir.path().join("topo.txt"), dir.path().join("gpu-0.txt")).unwrap();
-    assert_findings(&findings(dir.path(), &["verify", "b/cluster.aic", "gpu-0.txt"]), &[]);
+    assert_findings(&findings(dir.path(), &["verify", "b/cluster.aic", "topo.txt"]), &[]);
 }
 
 #[test]
@@ -202,4 +201,61 @@ fn a_host_report_with_headings_gives_its_gpu_model() {
 
     let design = std::fs::read_to_string(dir.path().join("new/cluster.aic")).unwrap();
     assert!(design.contains(": l40s"), "{design}");
+}
+
+/// Imports host reports, and asserts that the design verifies against them.
+fn verified(files: &[(&str, &str)]) -> String {
+    let dir = directory(files);
+    let (code, out, errors) = aic(dir.path(), &["import", "in", "-o", "new"]);
+    assert!(code == 0 && !out.contains("not imported"), "{out}{errors}");
+
+    assert_findings(&findings(dir.path(), &["verify", "new/cluster.aic", "in"]), &[]);
+    std::fs::read_to_string(dir.path().join("new/cluster.aic")).unwrap()
+}
+
+#[test]
+fn each_host_keeps_its_own_matrix() {
+    let [h100, a100] =
+        ["dgx_h100", "dgx_a100"].map(|system| aic(".".as_ref(), &["topo", system]).1);
+    let design =
+        verified(&[("in/a/topo.txt", &h100), ("in/b/topo.txt", &a100), ("in/c/topo.txt", &h100)]);
+
+    assert_eq!(design.matches("\nsystem ").count(), 2, "{design}");
+    assert!(design.contains("links = 18") && design.contains("links = 12"), "{design}");
+}
+
+#[test]
+fn reported_gpus_and_cpus_are_not_guessed() {
+    let gpus =
+        "index, name, memory.total [MiB]\n0, NVIDIA X9, 73728 MiB\n1, NVIDIA X9, 73728 MiB\n";
+    let cpus = "Architecture: x86_64\nCPU(s): 12\nThread(s) per core: 1\nSocket(s): 2\n\
+        NUMA node(s): 2\n\
+        NUMA node0 CPU(s): 0,2,4,6,8,10\nNUMA node1 CPU(s): 1,3,5,7,9,11\n";
+    let design = verified(&[("in/node7/gpus.csv", gpus), ("in/node7/lscpu.txt", cpus)]);
+
+    for fact in ["\"node7\"", "gpu[2]", "73728MiB", "cores = 6", "alternating"] {
+        assert!(design.contains(fact), "{fact}: {design}");
+    }
+}
+
+#[test]
+fn separate_networks_with_breakout_ports_become_separate_fabrics() {
+    let mut cables = "a_device,a_interface,b_device,b_interface\n".to_owned();
+    for (network, links) in [("be", 2), ("fe", 4)] {
+        for host in 0..8 {
+            let (leaf, cage, link) = (host / 4, host % 4 / links + 1, host % links + 1);
+            cables += &format!("gpu-{host},{network}0,{network}-leaf-{leaf},E1/{cage}/{link}\n");
+        }
+        for leaf in 0..2 {
+            cables += &format!("{network}-leaf-{leaf},E1/33,{network}-spine-0,E1/{}\n", leaf + 1);
+        }
+    }
+
+    let dir = directory(&[("cables.csv", &cables)]);
+    let (code, out, errors) = aic(dir.path(), &["import", "cables.csv", "-o", "new"]);
+    assert!(code == 0 && !out.contains("not imported"), "{out}{errors}");
+
+    let files = aic::project::Disk { root: dir.path().join("new") };
+    let c = aic::compile(&files, "cluster.aic", Default::default());
+    assert_eq!([c.design.fabrics.len(), c.topology.links.len()], [2, 20]);
 }
