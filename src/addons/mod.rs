@@ -86,9 +86,10 @@ impl Release {
 
     fn built_in(c: &Context, operator: &'static Operator, source: String) -> Self {
         let (values, reasons) = operator.configure(c);
+        let chart = operator.chart_for(c.design);
         Self {
-            chart: Chart::pinned(operator.chart),
-            pinned: Some(operator.chart),
+            chart: Chart::pinned(chart),
+            pinned: Some(chart),
             wave: operator.wave,
             values,
             reasons,

@@ -157,4 +157,7 @@ impl Defaults {
 
     /// The memory limits of controllers grow with the number of nodes.
     pub(crate) const SIZED_CONTROLLERS: Self = Self::Fifth;
+
+    /// The bundle installs Cilium 1.20 instead of 1.19.
+    pub(crate) const NEWER_CILIUM: Self = Self::Fifth;
 }

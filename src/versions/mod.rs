@@ -119,8 +119,12 @@ macro_rules! charts {
     };
 }
 
+/// The Cilium release of clusters that are locked with older defaults.
+pub(crate) const OLDER_CILIUM: Chart =
+    Chart { version: "1.19.6", kubernetes: Some((31, 34)), ..CILIUM };
+
 charts! {
-    CILIUM "cilium" "cilium" "https://helm.cilium.io/" "1.19.6" "kube-system" true Some((31, 34));
+    CILIUM "cilium" "cilium" "https://helm.cilium.io/" "1.20.0" "kube-system" true Some((33, 36));
     GATEWAY_API "gateway-api" "config/crd" "https://github.com/kubernetes-sigs/gateway-api"
         "v1.6.1" "kube-system" false None, Kustomize, pods: false;
     GATEWAY_API_EXPERIMENTAL "gateway-api-experimental" "config/crd/experimental"

@@ -274,7 +274,11 @@ fn adopting_units_disturbs_nothing_and_leaving_them_needs_a_hand_over() {
         let new = design(controller, &[WEB, PREP]);
 
         let forward = compared(&locked(&new), &new);
-        for change in &forward.changes {
+        // The same generation also upgrades Cilium.
+        for change in forward.changes.iter().filter(|change| {
+            !change.object.as_ref().unwrap_or(&change.file).contains("cilium")
+                && !change.file.contains("cilium")
+        }) {
             let is_of_delivery = change.file.starts_with("install/") || change.file == "plan.json";
             assert!(!is_of_delivery || change.impact == Impact::None, "{:?}", change.object);
         }

@@ -9,7 +9,7 @@ mod cert_manager;
 pub mod cilium;
 mod dranet;
 mod efa;
-mod gateways;
+pub(crate) mod gateways;
 pub mod gpu_operator;
 mod jobset;
 mod kai;
@@ -21,7 +21,7 @@ mod multus;
 mod network_operator;
 mod node_feature_discovery;
 mod nvidia_dra_driver;
-mod prometheus;
+pub(super) mod prometheus;
 mod rook;
 mod snapshots;
 pub mod sriov_network_operator;
@@ -105,6 +105,18 @@ pub struct Catalogued {
 }
 
 impl Operator {
+    /// The chart in the version that the design's defaults select.
+    pub(crate) fn chart_for(
+        &self,
+        design: &crate::design::Design,
+    ) -> &'static crate::versions::Chart {
+        use crate::versions::OLDER_CILIUM;
+
+        let is_older =
+            self.chart.name == OLDER_CILIUM.name && !design.lock.has(Defaults::NEWER_CILIUM);
+        if is_older { &OLDER_CILIUM } else { self.chart }
+    }
+
     const DEFAULT: Self = Self {
         chart: crate::versions::CHARTS[0],
         wave: Wave::Jobs,

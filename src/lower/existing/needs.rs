@@ -37,7 +37,8 @@ fn of_cluster(c: &Compilation, component: Existing) -> Vec<String> {
         if operator.existing.is_some_and(|(own, _)| own == component) {
             needs.push(format!(
                 "The bundle is written for `{}` {}",
-                operator.chart.name, operator.chart.version
+                operator.chart.name,
+                operator.chart_for(design).version
             ));
         }
     }
