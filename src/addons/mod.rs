@@ -144,6 +144,13 @@ impl Addons {
             .packaged
             .extend(traefik.map(|gateway| Release::new("traefik", gateway.at.source.to_string())));
         addons.read_declarations(c, lang);
+
+        let prometheus =
+            addons.releases.iter().find(|release| release.chart.name == versions::PROMETHEUS.name);
+        addons.diagnostics.extend(
+            prometheus.and_then(|release| operators::prometheus::ephemeral_metrics(c, release)),
+        );
+
         addons.releases.order_by_key(|release| operators::position(&release.chart.name));
         for index in 0..addons.releases.len() {
             let needs = addons.wave_before(addons.releases[index].wave);

@@ -160,4 +160,7 @@ impl Defaults {
 
     /// The bundle installs Cilium 1.20 instead of 1.19.
     pub(crate) const NEWER_CILIUM: Self = Self::Fifth;
+
+    /// Without block storage, Prometheus uses CephFS, or the disk of the only untainted node.
+    pub(crate) const METRICS_ON_FILE_STORAGE: Self = Self::Fifth;
 }

@@ -4,10 +4,10 @@ use serde_json::{Value, json};
 
 use super::{Existing, Operator, Wave, replicas};
 use super::{Size, size};
-use crate::addons::Context;
+use crate::addons::{Context, Release};
 use crate::base::quantity::decimal;
-use crate::base::{Quantity, Rational};
-use crate::design::{Defaults, Gitops};
+use crate::base::{Diagnostic, Quantity, Rational, Severity};
+use crate::design::{Defaults, Gitops, PartKind, Storage};
 use crate::versions;
 
 /// The kube-prometheus-stack release.
@@ -183,15 +183,73 @@ fn retention(c: &Context) -> String {
     c.design.cluster.retention.map_or("15d".to_owned(), |time| format!("{}h", hours(time)))
 }
 
-/// A volume on the design's block storage, and its size in GiB. The size does not depend on the
-/// number of hosts, because the operator does not resize existing volumes.
+/// The first part of a storage that suits Prometheus. Prometheus does not support NFS.
+fn metrics_storage<'a>(c: &Context<'a>) -> Option<(&'a Storage, usize)> {
+    let find = |defaults, suits: &dyn Fn(&Storage, usize) -> bool| {
+        let mut storages = c.design.storages.iter().filter(|_| c.design.lock.has(defaults));
+        storages.find_map(|storage| {
+            Some((storage, (0..=storage.parts().len()).find(|part| suits(storage, *part))?))
+        })
+    };
+
+    find(Defaults::METRICS_ON_BLOCK_STORAGE, &Storage::is_block).or_else(|| {
+        find(Defaults::METRICS_ON_FILE_STORAGE, &|storage, part| {
+            serves_every_node(c, storage, part)
+        })
+    })
+}
+
+/// Whether a file storage lets Prometheus move to any other node when its own node is drained.
+fn serves_every_node(c: &Context, storage: &Storage, part: usize) -> bool {
+    if storage.folder().is_some() {
+        return super::spread_replicas(c) == 1;
+    }
+
+    let untainted = c.design.pools.iter().filter(|pool| !pool.taint);
+    let mut hosts = untainted.flat_map(|pool| pool.hosts.iter());
+    storage.parts().get(part).is_some_and(|part| part.kind == PartKind::Filesystem)
+        && storage
+            .network()
+            .is_none_or(|network| hosts.all(|host| c.topology.address_on(*host, network).is_some()))
+}
+
+/// Advises if the final values of the release keep the metrics only in the pod.
+pub(in crate::addons) fn ephemeral_metrics(c: &Context, release: &Release) -> Option<Diagnostic> {
+    let server = &release.values["prometheus"]["prometheusSpec"];
+    let is_ephemeral =
+        server["storageSpec"]["emptyDir"].is_object() && server["remoteWrite"].is_null();
+    if !is_ephemeral || !c.design.cluster.sound || c.design.pools.is_empty() {
+        return None;
+    }
+
+    let mut help = match super::spread_replicas(c) {
+        _ if c.design.cluster.distribution.is_cloud() => String::new(),
+        1 => "declare `local_path` storage, or ".to_owned(),
+        _ => "declare `longhorn` or `ceph` storage, or ".to_owned(),
+    };
+    help += "name a StorageClass in the add-on's values, as `aic explain AIC1420` shows";
+
+    let mut advice =
+        Diagnostic::warning("AIC1420", "Prometheus loses its metrics when its node is drained")
+            .with_severity(Severity::Advice)
+            .at(c.design.cluster.at.field("observability"), "stores metrics in an `emptyDir`")
+            .help(help);
+    if !c.design.lock.has(Defaults::METRICS_ON_FILE_STORAGE) {
+        advice = advice
+            .note("CephFS and `local_path` storage are used only after `aic lock --defaults`");
+    }
+    Some(advice)
+}
+
+/// A volume on the design's storage, and its size in GiB. The size does not depend on the number of
+/// hosts, because the operator does not resize existing volumes.
 fn claim(c: &Context) -> Option<(Value, u32)> {
-    let mut storages =
-        c.design.storages.iter().filter(|_| c.design.lock.has(Defaults::METRICS_ON_BLOCK_STORAGE));
-    let (storage, part) = storages.find_map(|storage| {
-        Some((storage, (0..=storage.parts().len()).find(|part| storage.is_block(*part))?))
-    })?;
-    let size = if storage.longhorn().is_some() { 50 } else { 100 };
+    let (storage, part) = metrics_storage(c)?;
+    let size = match (storage.ceph(), storage.longhorn()) {
+        (Some(_), _) => 100,
+        (_, Some(_)) => 50,
+        _ => 20,
+    };
     let spec = json!({
         "storageClassName": storage.class(Some(part)), "accessModes": ["ReadWriteOnce"],
         "resources": { "requests": { "storage": format!("{size}Gi") } },

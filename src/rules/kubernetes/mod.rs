@@ -4,6 +4,7 @@ pub(super) mod addon_capacity;
 pub(super) mod addon_override;
 mod cloud_provider_limit;
 pub(super) mod cloud_region;
+mod ephemeral_metrics;
 pub(super) mod invalid_addon;
 pub(super) mod invalid_patch;
 pub(super) mod invalid_site_setting;
@@ -43,4 +44,5 @@ pub static RULES: &[&Rule] = &[
     &omitted_declaration::RULE,
     &talos_install_disk::RULE,
     &cloud_provider_limit::RULE,
+    &ephemeral_metrics::RULE,
 ];

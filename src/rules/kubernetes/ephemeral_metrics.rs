@@ -1,0 +1,12 @@
+use crate::base::Severity;
+use crate::rules::{Check, Coverage::*, Rule};
+
+pub static RULE: Rule = Rule {
+    code: "AIC1420",
+    severity: Severity::Advice,
+    summary: "Prometheus has no persistent volume",
+    since: "0.6.0",
+    check: Check::Addons,
+    in_yaml: Unwritable("addon"),
+    ..rule!("ephemeral-metrics")
+};
