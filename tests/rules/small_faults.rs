@@ -71,3 +71,27 @@ fn the_gpu_operator_gets_the_published_memory_for_300_nodes() {
     assert_eq!(limit("300"), "1400Mi");
     assert!(limit("30").is_null());
 }
+
+#[test]
+fn the_gateway_crds_have_one_owner() {
+    for (distribution, version, controller, is_disabled) in [
+        ("rke2", "1.37", "agentgateway", true),
+        ("k3s", "1.37", "cilium", true),
+        ("k3s", "1.37", "agentgateway", false),
+        ("rke2", "1.36", "cilium", false),
+    ] {
+        let bundle = build_bundle(&checked(&project(&format!(
+            r#"use std
+            cluster lab {{ kubernetes = "{version}", distribution = {distribution}, pods {{ cni = cilium }} }}
+            host node[3] : server_1u
+            fabric lan : ethernet {{ attach = all, existing = true }}
+            network lan {{ cidr = 10.10.0.0/24 }}
+            control_plane {{ hosts = node[0] }}
+            pool apps {{ hosts = node[1..3] }}
+            gateway public {{ addresses = 10.10.0.200, controller = {controller} }}"#
+        ))));
+
+        let disables = bundle.values().any(|text| text.contains("gateway-api-crd\n"));
+        assert_eq!(disables, is_disabled, "{distribution} {version} {controller}");
+    }
+}

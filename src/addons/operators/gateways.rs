@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::{Existing, Operator, Wave, all_tolerations, for_gateway, spread_replicas};
 use crate::addons::Context;
-use crate::design::{Balancer, GatewayController};
+use crate::design::{Balancer, Cluster, Distribution, GatewayController};
 use crate::versions;
 
 /// The Gateway API CRDs. They must precede the CNI plugin and cert-manager, which detect them only
@@ -14,10 +14,10 @@ pub const API: Operator = Operator {
     wave: Wave::PodNetwork,
     wanted: |c| {
         let mut others = [GatewayController::Cilium, GatewayController::Site].into_iter();
-        // Starting with 1.37, k3s installs the CRDs (k3s-io/k3s#14565).
+        // An RKE2 cluster that the bundle installs disables its own copy instead.
         let cluster = &c.design.cluster;
-        let is_packaged = cluster.distribution == crate::design::Distribution::K3s
-            && versions::minor(&cluster.kubernetes) >= Some(37);
+        let is_packaged = packaged_crds(cluster).is_some()
+            && (cluster.distribution == Distribution::K3s || cluster.has(Existing::Kubernetes));
         for_agentgateway(c)
             .filter(|_| !is_packaged && others.all(|other| for_controller(c, other).is_none()))
     },
@@ -91,6 +91,17 @@ pub const METALLB: Operator = Operator {
     generated_secrets: &["metallb-webhook-cert"],
     ..Operator::DEFAULT
 };
+
+/// The component with which a distribution installs the Gateway API CRDs. Sources:
+/// k3s-io/k3s#14565; rancher/rke2, docs/adrs/011-bundle-gatewayAPI.md.
+pub(crate) fn packaged_crds(cluster: &Cluster) -> Option<&'static str> {
+    match cluster.distribution {
+        _ if versions::minor(&cluster.kubernetes) < Some(37) => None,
+        Distribution::K3s => Some("gateway-api-crd"),
+        Distribution::Rke2 => Some("rke2-gateway-api-crd"),
+        _ => None,
+    }
+}
 
 fn for_controller(c: &Context, controller: GatewayController) -> Option<String> {
     for_gateway(c, |gateway| gateway.controller == controller)

@@ -45,6 +45,20 @@ pub struct Rancher {
     pub extra_config: fn(&Design) -> Value,
 }
 
+/// Disables the distribution's Gateway API CRDs if the bundle installs its own.
+fn disable_gateway_crds(c: &Compilation, config: &mut Value) {
+    use crate::addons::operators::gateways::{API, EXPERIMENTAL_API, packaged_crds};
+
+    let charts = [API.chart.name, EXPERIMENTAL_API.chart.name];
+    let has_own = c.addons.releases.iter().any(|release| charts.contains(&&*release.chart.name));
+    let Some(component) = packaged_crds(&c.design.cluster).filter(|_| has_own) else { return };
+
+    match config["disable"].as_array_mut() {
+        Some(components) => components.push(component.into()),
+        None => config["disable"] = json!([component]),
+    }
+}
+
 impl Rancher {
     fn etc(&self, file: &str) -> String {
         format!("/etc/rancher/{}/{file}", self.name)
@@ -222,6 +236,7 @@ impl Rancher {
         value["secrets-encryption"] = cluster.encryption.into();
         extend(&mut value, datastore(files));
         extend(&mut value, (self.extra_config)(&files.c.design));
+        disable_gateway_crds(files.c, &mut value);
         let mirror = cluster.mirror.as_deref();
         set(&mut value, "system-default-registry", mirror.map(Value::from));
         value
