@@ -50,6 +50,11 @@ pub fn key(name: &str) -> String {
     name.chars().filter(|ch| ch.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
+/// Whether a cell has the label of a spreadsheet's summary row.
+pub(crate) fn is_total(label: &str) -> bool {
+    ["total", "totals", "sum", "summe", "合计", "总计"].contains(&&*key(label))
+}
+
 /// Parses all rows of a table, including the header.
 pub fn rows(file: FileId, text: &str) -> Vec<Row> {
     first_rows(file, text, usize::MAX)

@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use super::options::{compile, has_design};
+use super::options::{compile, compile_from, has_design};
 use super::{CompileArgs, print_line};
 use crate::Compilation;
 use crate::base::compact::map_of;
 use crate::base::names::{list_of, nearest};
+use crate::base::source::{Changed, Sources as _};
 use crate::base::{Diagnostic, Severity};
 use crate::design::SystemRow;
 use crate::lang::{Options, stdlib};
@@ -50,7 +51,8 @@ pub fn find(
 ) -> Result<SystemRow, String> {
     if has_design(file) {
         for target in project::targets(file)? {
-            if let Some(system) = declared(name, &compile(&target, common)?) {
+            let used = declared(name, &compile(&target, common)?);
+            if let Some(system) = used.or_else(|| unused(name, &target, common)) {
                 return Ok(system);
             }
         }
@@ -66,6 +68,15 @@ pub fn find(
 fn declared(name: &str, c: &Compilation) -> Option<SystemRow> {
     let mut systems = c.design.hosts.iter().map(|host| (&host.name, &host.system));
     systems.find(|(host, system)| system.name == name || *host == name).map(|(_, s)| s.clone())
+}
+
+/// Finds a system that no host uses, by compiling the design with one more host.
+fn unused(name: &str, target: &project::Target, common: &CompileArgs) -> Option<SystemRow> {
+    let text = format!("{}\nhost {name}_sample : {name}\n", target.disk.read(&target.entry)?);
+    let sources = Changed { rest: &target.disk, texts: map_of([(target.entry.clone(), text)]) };
+
+    let c = compile_from(&sources, target, common).ok()?;
+    declared(name, &c).filter(|system| !system.devices.is_empty())
 }
 
 fn unknown_name_error(kinds: &str, name: &str) -> String {

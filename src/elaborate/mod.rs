@@ -358,11 +358,32 @@ impl<'l> Builder<'_, 'l> {
         }
     }
 
+    /// Records the list entry or table cell of each invalid namespace, as `namespace NAME`.
+    fn locate_invalid_namespace(&self, node: &Rc<Node>, at: &mut Origin) {
+        use crate::lang::Value;
+
+        let field = ["namespace", "namespaces"].into_iter().find(|field| at.set(field).is_some());
+        let names = match field.and_then(|field| self.lang.field(node, field)) {
+            Some(Value::List(names)) => names.to_vec(),
+            other => Vec::from_iter(other),
+        };
+
+        for value in &names {
+            if let Value::Text(name) = value
+                && crate::base::names::dns_label_fault(name, 63).is_some()
+                && let Some(entry) = self.lang.origin(value)
+            {
+                Arc::make_mut(&mut at.fields).insert(format!("namespace {name}"), entry);
+            }
+        }
+    }
+
     /// Reads the declarations of a kind.
     fn read_all<T>(&self, objects: &[Rc<Object>], read: impl Fn(&Reader<'_, 'l>) -> T) -> Vec<T> {
         let read_object = |object: &Rc<Object>| {
             let node = self.lang.node_of(object.id);
-            let at = self.origin(object, &node);
+            let mut at = self.origin(object, &node);
+            self.locate_invalid_namespace(&node, &mut at);
             let is_valid =
                 Cell::new(!node.broken && !object.broken && !self.lang.is_cut_short.get());
             read(&Reader { declared: Some((object, &at)), ..self.reader(node, &is_valid) })

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::gpus::{Gpus, INSTANCE_TYPE, Library};
 use crate::base::compact::IntoMap as _;
 use crate::base::names::device;
-use crate::base::sheet::key;
+use crate::base::sheet::is_total;
 use crate::evidence::Observed;
 use crate::evidence::kubernetes::{KubeNode, Unhealthy};
 
@@ -91,11 +91,10 @@ pub fn index_by_name(machines: &[Machine]) -> BTreeMap<String, usize> {
 /// Adds the inventory hosts that are not in `machines`, and fills the empty `details` of all listed
 /// hosts. Skips the totals row of a spreadsheet.
 fn add_inventory(observed: &Observed, machines: &mut Vec<Machine>, notes: &mut Vec<String>) {
-    const TOTALS: [&str; 6] = ["total", "totals", "sum", "summe", "合计", "总计"];
     let mut by_name = index_by_name(machines);
 
     for host in &observed.hosts {
-        if TOTALS.contains(&&*key(&host.name)) {
+        if is_total(&host.name) {
             notes.push(format!("the row `{}` was not imported as a host", host.name));
             continue;
         }

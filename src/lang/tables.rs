@@ -93,6 +93,8 @@ impl Lang<'_> {
                     .help("check that the file is the table that you meant to save"),
             );
         }
+        self.warn_about_total(rows);
+
         let mut extra = rows.iter().flat_map(|row| row.cells.iter().skip(keys.len()));
         if let Some(cell) = extra.find(|cell| !cell.text.is_empty()) {
             let help =
@@ -117,6 +119,20 @@ impl Lang<'_> {
             true => Value::list(rows.iter().map(record).collect()),
             false => Value::Poison,
         }
+    }
+
+    /// The row stays in the table, because its label can also be a real name.
+    fn warn_about_total(&self, rows: &[sheet::Row]) {
+        let [_, .., last] = rows else { return };
+        let label = last.cells.iter().find(|cell| !cell.text.is_empty());
+        let Some(label) = label.filter(|cell| sheet::is_total(&cell.text)) else { return };
+
+        let message = format!("the last row, `{}`, looks like a summary", label.text);
+        self.error(
+            Diagnostic::warning("AIC0202", message)
+                .at(label.at, "read like any other row")
+                .help("delete the row, or move it up if it contains data"),
+        );
     }
 
     /// The list entry or cell that names each declaration, by its path such as `queue.ann`.

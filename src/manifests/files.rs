@@ -94,6 +94,8 @@ pub struct Survey {
     pub has_design: bool,
     /// Whether `--schemas` gives the CRDs of the installed operators.
     pub has_schemas: bool,
+    /// The API versions and kinds that a CRD of the user does not serve.
+    pub unserved: std::collections::BTreeSet<(String, String)>,
     pub files: BTreeMap<FileId, FileInfo>,
     /// The kind and name of each object that a kustomization generates.
     pub generated: Vec<(&'static str, String)>,

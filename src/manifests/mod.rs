@@ -325,6 +325,13 @@ fn analyze_objects(all: &mut [Manifest], definitions: &[(String, String)], minor
         let results = parallel::each(&manifest.objects, 64, analyze);
         for (object, result) in manifest.objects.iter_mut().zip(results) {
             (object.pods, object.verdict, object.refused_pods) = result;
+
+            if let (Verdict::NotServed(_), Some(survey)) = (&object.verdict, &mut manifest.survey)
+                && let [crate::openapi::Fault::NotServed(_)] =
+                    schemas.validate(&object.root.json())[..]
+            {
+                survey.unserved.insert((object.api_version.clone(), object.kind.clone()));
+            }
         }
     }
 }

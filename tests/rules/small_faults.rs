@@ -95,3 +95,61 @@ fn the_gateway_crds_have_one_owner() {
         assert_eq!(disables, is_disabled, "{distribution} {version} {controller}");
     }
 }
+
+#[test]
+fn a_version_suffix_names_a_prerelease() {
+    let with = |version| messages("chat", ("\"1.36\"", version));
+    assert!(with("\"1.36.4-x\"").contains("is not a release"));
+    assert_eq!(with("\"1.36.0-rc.1\""), "");
+}
+
+#[test]
+fn an_incomplete_allow_is_explained() {
+    for attribute in ["@allow", "@allow(AIC0509)", "@allow(AIC0509, lab)", "@allow(\"lab\")"] {
+        let found = messages("chat", ("storage disk", &format!("{attribute}\nstorage disk")));
+        assert!(
+            found.contains("needs a rule and a reason") && found.lines().count() == 1,
+            "{found}"
+        );
+    }
+}
+
+#[test]
+fn topo_finds_a_system_that_no_host_uses() {
+    let design = example("chat")["cluster.aic"].clone() + "system spare : dgx_h100 {}\n";
+    let files = directory(&[("cluster.aic", &design)]);
+    assert!(aic(files.path(), &["topo", "spare"]).1.contains("GPU7"));
+    assert_eq!(aic(files.path(), &["topo", "absent"]).0, 2);
+}
+
+#[test]
+fn roster_faults_point_at_their_cells() {
+    for (id, message) in [("S03", "namespace name `S03`"), ("total", "looks like a summary")] {
+        let mut files = example("university");
+        let roster = files.get_mut("students.csv").unwrap();
+        let template = roster.lines().last().unwrap().split_once(',').unwrap().1.to_owned();
+        *roster += &format!("{id},{template}\n");
+
+        let c = checked(&files);
+        let found = c.diagnostics.iter().find(|found| found.message.contains(message)).expect(id);
+        assert_eq!(c.sources.get(found.labels[0].span.file).name, "students.csv");
+    }
+}
+
+#[test]
+fn only_a_supplied_crd_makes_an_unserved_version_an_error() {
+    let crd = "apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\n\
+        metadata: { name: widgets.example.com }\n\
+        spec: { group: example.com, scope: Namespaced, names: { kind: Widget, plural: widgets }, \
+        versions: [{ name: v2, served: true, schema: { openAPIV3Schema: { type: object } } }] }\n";
+
+    for (api, kind, severity) in
+        [("example.com/v1", "Widget", "error"), ("cert-manager.io/v1alpha2", "Issuer", "warning")]
+    {
+        let object = format!("apiVersion: {api}\nkind: {kind}\nmetadata: {{ name: a }}\n");
+        let files =
+            directory(&[("crd.yaml", crd), ("a.yaml", &object), ("aic.toml", "aic = \">=0.6.0\"")]);
+        let (_, _, errors) = aic(files.path(), &["check", "a.yaml", "--schemas", "crd.yaml"]);
+        assert!(errors.contains(&format!("{severity}[AIC1616]")), "{errors}");
+    }
+}

@@ -158,9 +158,10 @@ fn check_namespace(name: &str, at: &Origin) -> Option<Diagnostic> {
     let reason = dns_label_fault(name, 63)?;
     let diagnostic =
         RULE.diagnostic(format!("namespace name `{name}` is not valid in Kubernetes: {reason}"));
+    let entry = at.set(&format!("namespace {name}"));
     Some(
         diagnostic
-            .at(at.field("namespace"), "here")
+            .at(entry.unwrap_or(at.field("namespace")), "here")
             .help("use only lowercase letters, digits and `-`"),
     )
 }

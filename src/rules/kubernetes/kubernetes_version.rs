@@ -35,17 +35,35 @@ fn check(cx: &Context, report: &mut Report) {
 /// The bundle passes the version to the installer as it is written, so it must name one release.
 fn invalid_patch(cluster: &Cluster) -> Option<Diagnostic> {
     let version = &cluster.kubernetes;
-    if !cluster.sound || cluster.has(Existing::Kubernetes) || is_release(version) {
+    if !cluster.sound || cluster.has(Existing::Kubernetes) {
         return None;
     }
+
+    // Providers add their own suffixes, as in `1.36.4-gke.100`.
+    let is_upstream = !cluster.distribution.is_cloud();
+    let since = match is_release(version) {
+        false => "0.5.0",
+        true if is_upstream && has_unknown_suffix(version) => "0.6.0",
+        true => return None,
+    };
 
     let known = kubernetes(version)?;
     let message = format!("`{version}` is not a release of Kubernetes");
     let diagnostic = RULE
-        .diagnostic_since("0.5.0", cluster.at.field("kubernetes"), message)
+        .diagnostic_since(since, cluster.at.field("kubernetes"), message)
         .help(format!("write `\"{}\"`, or a release such as `\"{}\"`", known.minor, known.patch))
         .fix(cluster.at.set("kubernetes="), format!("\"{}\"", known.minor));
     Some(diagnostic)
+}
+
+/// The prereleases of Kubernetes end in `-alpha.N`, `-beta.N` or `-rc.N`. k3s and RKE2 omit the
+/// dot.
+fn has_unknown_suffix(version: &str) -> bool {
+    let release = version.split('+').next().unwrap_or_default();
+    let Some((_, suffix)) = release.split_once('-') else { return false };
+
+    let number = ["alpha", "beta", "rc"].iter().find_map(|stage| suffix.strip_prefix(stage));
+    number.is_none_or(|number| number.trim_start_matches('.').parse::<u32>().is_err())
 }
 
 fn newer_version(cluster: &Cluster) -> Diagnostic {

@@ -45,6 +45,10 @@ fn check(cx: &Context, report: &mut Report) {
     let mut reported = std::collections::BTreeSet::new();
     report.extend(cx.objects().filter_map(|object| match &object.verdict {
         Verdict::NotServed(apis) if !object.is_built_in() && !is_installed(cx, object) => {
+            if is_refused_by_schemas(cx, object) {
+                return Some(not_served(cx, object, apis).since("0.6.0"));
+            }
+
             let (kind, api) = (&object.kind, &*object.api_version);
             let message =
                 match REMOVALS.iter().find(|(old, _)| old.split(' ').any(|old| old == api)) {
@@ -84,6 +88,13 @@ fn is_installed(cx: &Context, object: &Object) -> bool {
             crd.root.str("spec.group") == object.group()
                 && crd.root.str("spec.names.kind") == object.kind
         })
+}
+
+/// Whether the object's CRD comes from `--schemas`, and lacks its version.
+fn is_refused_by_schemas(cx: &Context, object: &Object) -> bool {
+    let key = (object.api_version.clone(), object.kind.clone());
+    let mut surveys = cx.manifests.iter().filter_map(|manifest| manifest.survey.as_ref());
+    surveys.any(|survey| survey.unserved.contains(&key))
 }
 
 fn is_stable(api: &str) -> bool {

@@ -38,6 +38,7 @@ impl Recovery<'_> {
         let site = ErrorSite::new(self, part, error);
         site.brace_in_string()
             .or_else(|| site.bad_escape())
+            .or_else(|| site.incomplete_allow())
             .unwrap_or_else(|| site.unexpected(error))
     }
 }
@@ -64,6 +65,19 @@ impl<'a> ErrorSite<'a> {
     fn form(&self) -> Option<(&'static str, &'static str)> {
         let first = first_token(self.piece().trim_start());
         FORMS.iter().copied().find(|(keyword, _)| *keyword == first)
+    }
+
+    fn incomplete_allow(&self) -> Option<Diagnostic> {
+        let text = &self.recovery.text;
+        let line_start = text[..self.start].rfind('\n').map_or(0, |end| end + 1);
+        let line = text[line_start..].lines().next()?.trim_start();
+        let arguments = line.strip_prefix("@allow")?.split(')').next()?;
+
+        (!arguments.contains(',') || !arguments.contains('"')).then(|| {
+            Diagnostic::error("AIC0001", "`@allow` needs a rule and a reason in quotes")
+                .at(self.span(), "here")
+                .help("write `@allow(AIC0509, \"one switch is enough for the lab\")`")
+        })
     }
 
     /// Reports JSON or a shell variable in a string, where `{` starts an expression.
