@@ -202,15 +202,36 @@ fn install_command(release: &Release) -> String {
         let upgrade = format!(
             "{}{prepare}helm upgrade --install {name} {} --namespace {namespace} \
             --values {name}/values.yaml{wait} --timeout 20m{force}",
-            update_crds(release),
+            update_crds(release) + &add_subchart_crds(release),
             chart.helm_arguments()
         );
         match treatment {
             Some(owners::Treatment::Restore(secret)) => keeping_secret(&upgrade, secret, namespace),
             _ if *name == crate::versions::PROMETHEUS.name => twice_at_first(&upgrade, release),
+            _ if *name == crate::versions::VOLCANO.name && chart.local_path().is_none() => {
+                unless_current(&upgrade, chart)
+            }
             _ => upgrade,
         }
     }
+}
+
+/// Volcano's chart makes a new CA and restarts its webhooks in each upgrade. The release's
+/// description records the inputs, so the upgrade runs only if they change or an object is missing.
+fn unless_current(upgrade: &str, chart: &Chart) -> String {
+    let Chart { name, namespace, .. } = chart;
+    let source = xxhash_rust::xxh3::xxh3_64(chart.helm_arguments().as_bytes());
+    format!(
+        r#"inputs="aic {source:x} $(cksum <{name}/values.yaml)"
+  installed=$(helm list --namespace {namespace} --deployed --short --filter '^{name}$')
+  if [ -n "$installed" ] &&
+    helm status {name} --namespace {namespace} | grep -qxF "DESCRIPTION: $inputs" &&
+    helm get manifest {name} --namespace {namespace} | kubectl get -f - >/dev/null; then
+    echo '{name} is up to date.'
+  else
+    {upgrade} --description "$inputs"
+  fi"#
+    )
 }
 
 /// Grafana's pod has a checksum of its random password, which changes in the first upgrade. That
@@ -231,6 +252,32 @@ fn keeping_secret(command: &str, name: &str, namespace: &str) -> String {
         "data=$(kubectl get {secret} --ignore-not-found -o 'jsonpath={{.data}}')\n  {command}\n  \
         [ -z \"$data\" ] || printf '{{\"data\":%s}}' \"$data\" | \
         kubectl patch {secret} --type merge --patch-file /dev/stdin"
+    )
+}
+
+/// An upgrade installs no CRD of a subchart that the new values enable. The RDMA mode selects the
+/// subcharts of the Network Operator.
+fn add_subchart_crds(release: &Release) -> String {
+    let Chart { name, namespace, .. } = &release.chart;
+    if *name != crate::versions::NETWORK_OPERATOR.name {
+        return String::new();
+    }
+
+    let arguments = release.chart.helm_arguments();
+    format!(
+        r#"installed=$(helm list --namespace {namespace} --short --filter '^{name}$')
+  if [ -n "$installed" ]; then
+    rendered=$(mktemp -d)
+    helm template {name} {arguments} --values {name}/values.yaml \
+      --include-crds --output-dir "$rendered" >/dev/null
+    for crd in "$rendered"/*/charts/*/crds/*.yaml; do
+      [ -f "$crd" ] || continue
+      present=$(kubectl get -f "$crd" --ignore-not-found -o name)
+      [ -n "$present" ] || kubectl apply --server-side -f "$crd"
+    done
+    rm -r "$rendered"
+  fi
+  "#
     )
 }
 

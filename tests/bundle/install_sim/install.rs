@@ -704,6 +704,21 @@ fn steps(bundle: &Bundle) -> Result<Vec<Step>, String> {
     Ok(manual.steps)
 }
 
+/// The lines of a script, without the branches for a release that is already installed.
+fn of_first_installation(script: &str) -> Vec<&str> {
+    let mut lines = Vec::new();
+    let mut is_skipped = false;
+    for line in script.lines().map(str::trim) {
+        match line {
+            "else" | "fi" => is_skipped = false,
+            _ if line.starts_with("if [ -n \"$installed\" ]") => is_skipped = true,
+            _ if is_skipped || line.starts_with("inputs=") => {}
+            _ => lines.push(line),
+        }
+    }
+    lines
+}
+
 /// Collects the README commands as sequential steps.
 struct ManualInstall<'a> {
     bundle: &'a Bundle,
@@ -730,7 +745,7 @@ impl ManualInstall<'_> {
                 .nth(1)
                 .and_then(|rest| rest.split("```").next())
                 .unwrap_or("");
-            for line in block.replace("\\\n", " ").lines() {
+            for line in of_first_installation(&block.replace("\\\n", " ")) {
                 for command in line
                     .split(" #")
                     .next()
