@@ -248,12 +248,13 @@ const DERIVED: [&str; 9] = [
 const DOCUMENTS: [&str; 2] = [".md", ".svg"];
 
 /// Playbooks, scripts and tests that only an administrator runs. Their inputs are compared instead.
-const TOOLS: [&str; 8] = [
+const TOOLS: [&str; 9] = [
     "users/",
     "ansible/",
     "acceptance/",
     "hosts/aic-",
     "install/install.sh",
+    "install/keep-secret.sh",
     "install/operate.sh",
     "install/ready.sh",
     "install/replicas.sh",

@@ -13,6 +13,7 @@ use crate::Compilation;
 use crate::addons::Chart;
 use crate::addons::Release;
 use crate::base::compact::IntoMap as _;
+use crate::objects::owners::{self, Treatment};
 
 /// Writes `install/helmfile.yaml`.
 pub(super) fn lower(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
@@ -36,6 +37,10 @@ pub(super) fn lower(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
             "kubernetes/namespaces creates the namespaces with their Pod Security levels.",
         );
     artifacts.objects("install/helmfile.yaml", vec![document]);
+
+    if charts.iter().any(|release| !secret_hooks(&release.chart).is_empty()) {
+        artifacts.text("install/keep-secret.sh", include_str!("keep-secret.sh"));
+    }
 }
 
 /// The Helm repositories, named after their charts. OCI registries need no entry.
@@ -100,12 +105,27 @@ fn release(order: &Order, releases: &[&Release], index: usize, manifests: &[&Rel
         value["needs"] = needs.into();
     }
     let after = folders.into_iter().flat_map(|folder| hooks(order, folder));
-    let hooks: Vec<Value> =
-        presync_hooks(releases[index], manifests, order).into_iter().chain(after).collect();
+    let hooks: Vec<Value> = presync_hooks(releases[index], manifests, order)
+        .into_iter()
+        .chain(secret_hooks(chart))
+        .chain(after)
+        .collect();
     if !hooks.is_empty() {
         value["hooks"] = hooks.into();
     }
     value
+}
+
+/// Keeps a Secret that the chart and its operator both write. helmfile's `forceConflicts` would
+/// empty it, and needs Helm 4.
+fn secret_hooks(chart: &Chart) -> Vec<Value> {
+    let Some(Treatment::Restore(secret)) = owners::of_release(&chart.name) else {
+        return Vec::new();
+    };
+
+    let run =
+        |event, action| hook(event, "sh", ["keep-secret.sh", action, secret, &chart.namespace]);
+    vec![run("presync", "save"), run("postsync", "restore")]
 }
 
 fn chart_ref(chart: &Chart) -> String {
@@ -121,7 +141,11 @@ fn chart_ref(chart: &Chart) -> String {
 fn needs(releases: &[&Release], index: usize, folders: &[Folder]) -> Vec<String> {
     let current = releases[index];
     let before = releases[..index].iter();
-    let is_needed = |other: &Release| folders.iter().any(|folder| serves(other, *folder));
+    let is_needed = |other: &Release| {
+        let has_its_crds =
+            other.chart.is_definitions() && other.chart.namespace == current.chart.namespace;
+        has_its_crds || folders.iter().any(|folder| serves(other, *folder))
+    };
     let peers = before.filter(|other| other.wave == current.wave && is_needed(other));
     let all = current.needs.iter().chain(peers.map(|other| &other.chart));
     all.map(|chart| format!("{}/{}", chart.namespace, chart.name)).collect()

@@ -231,6 +231,9 @@ fn follows(release: &Release, other: &Release) -> bool {
         Wave::Drivers if release.after.is_some() => other.wave == Wave::Hardware,
         Wave::Drivers => other.wave == Wave::Storage,
         Wave::Queues => other.wave == Wave::Jobs,
+        Wave::PodNetwork => {
+            other.chart.is_definitions() && other.chart.namespace == release.chart.namespace
+        }
         // The contents of the user's charts are not known.
         Wave::User => true,
         _ => false,

@@ -1,0 +1,41 @@
+#!/bin/sh
+# helmfile runs this script before and after it upgrades a chart that empties its operator's Secret.
+# Usage: keep-secret.sh save|restore NAME NAMESPACE
+set -eu
+action=$1 name=$2 namespace=$3
+
+kube() { kubectl --namespace "$namespace" "$@"; }
+field() { kube get secret "$1" --ignore-not-found -o "jsonpath=$2"; }
+
+# Removes all field managers except Helm, so that Helm 4 meets no conflict.
+release_fields() {
+  managers=$(field "$name" '{.metadata.managedFields[*].manager}')
+
+  index=0 patch=''
+  for manager in $managers; do
+    case $manager in
+      helm) index=$((index + 1)) ;;
+      *) patch="$patch,{\"op\":\"remove\",\"path\":\"/metadata/managedFields/$index\"}" ;;
+    esac
+  done
+  [ -z "$patch" ] || kube patch secret "$name" --type json --patch "[${patch#,}]"
+}
+
+case $action in
+  save)
+    data=$(field "$name" '{.data}')
+    [ -n "$data" ] || exit 0
+
+    printf '{"apiVersion":"v1","kind":"Secret","metadata":{"name":"%s-saved"},"data":%s}' "$name" "$data" |
+      kube apply --server-side -f -
+    release_fields
+    ;;
+  restore)
+    data=$(field "$name-saved" '{.data}')
+    [ -n "$data" ] || exit 0
+
+    printf '{"data":%s}' "$data" | kube patch secret "$name" --type merge --patch-file /dev/stdin
+    kube delete secret "$name-saved"
+    ;;
+  *) echo "usage: keep-secret.sh save|restore NAME NAMESPACE" >&2 && exit 2 ;;
+esac
