@@ -112,6 +112,7 @@ pub(super) fn changes(
             change.is_unchecked = false;
         }
     }
+    analyzer.pool_moves();
     defer_to_rendered(&mut analyzer.changes, new);
     Ok(analyzer.changes)
 }
@@ -207,6 +208,21 @@ impl ImpactAnalyzer<'_> {
                 Some(old) => self.changed(name, before, old, object),
                 None => self.added(name, object),
             }
+        }
+    }
+
+    fn pool_moves(&mut self) {
+        use super::pool_moves::{Reboot, reboots};
+
+        for Reboot { pools, host, path, fact } in
+            reboots([self.old, self.new], [self.before, self.after])
+        {
+            let name = format!("{path} of {host}");
+            let subject = Subject { file: &path, object: Some(&name), ..Subject::default() };
+
+            let [old, new] = pools.map(|pool| Some(pool.into()));
+            let fields = vec![Field { path: Path(vec![Step::Key("pool".into())]), old, new }];
+            self.add(subject, ChangeKind::Fields { renamed_from: None, fields }, Some(fact));
         }
     }
 

@@ -19,6 +19,7 @@ pub mod live;
 mod machines;
 pub mod objects;
 mod plan;
+mod pool_moves;
 mod provenance;
 mod provides;
 mod rail_policies;

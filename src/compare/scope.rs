@@ -299,7 +299,8 @@ pub(super) fn node_of(object: &str) -> Option<&str> {
 
 /// The host name in a per-host document name, such as `hosts/gpu/netplan.yaml of gpu-0`.
 pub(super) fn host_of(object: &str) -> Option<&str> {
-    object.split_once(".yaml of ").map(|(_, host)| host)
+    let (file, host) = object.split_once(" of ")?;
+    (file.ends_with(".yaml") || file.starts_with("hosts/")).then_some(host)
 }
 
 /// The device that a file configures, such as `leaf-0` for `network/switches/leaf-0.conf`.

@@ -78,11 +78,12 @@ fn the_gateway_crds_have_one_owner() {
         ("rke2", "1.37", "agentgateway", true),
         ("k3s", "1.37", "cilium", true),
         ("k3s", "1.37", "agentgateway", false),
-        ("rke2", "1.36", "cilium", false),
+        ("rke2", "1.36", "agentgateway", false),
     ] {
         let bundle = build_bundle(&checked(&project(&format!(
             r#"use std
-            cluster lab {{ kubernetes = "{version}", distribution = {distribution}, pods {{ cni = cilium }} }}
+            cluster lab {{ kubernetes = "{version}", distribution = {distribution}
+                pods {{ cni = cilium }} }}
             host node[3] : server_1u
             fabric lan : ethernet {{ attach = all, existing = true }}
             network lan {{ cidr = 10.10.0.0/24 }}
@@ -124,8 +125,11 @@ fn topo_finds_a_system_that_no_host_uses() {
 
 #[test]
 fn roster_faults_point_at_their_cells() {
-    for (id, message) in [("S03", "namespace name `S03`"), ("total", "looks like a summary")] {
-        let mut files = example("university");
+    for (id, message) in [("S99", "namespace name `S99`"), ("total", "looks like a summary")] {
+        let mut files = with_edits(
+            &example("university"),
+            &[("size = 500GB,", "size = 500GB, namespaces = [id],")],
+        );
         let roster = files.get_mut("students.csv").unwrap();
         let template = roster.lines().last().unwrap().split_once(',').unwrap().1.to_owned();
         *roster += &format!("{id},{template}\n");
@@ -147,9 +151,39 @@ fn only_a_supplied_crd_makes_an_unserved_version_an_error() {
         [("example.com/v1", "Widget", "error"), ("cert-manager.io/v1alpha2", "Issuer", "warning")]
     {
         let object = format!("apiVersion: {api}\nkind: {kind}\nmetadata: {{ name: a }}\n");
-        let files =
-            directory(&[("crd.yaml", crd), ("a.yaml", &object), ("aic.toml", "aic = \">=0.6.0\"")]);
+        let files = directory(&[
+            ("crd.yaml", crd),
+            ("a.yaml", &object),
+            ("aic.toml", "project.aic = \">=0.6.0\""),
+        ]);
         let (_, _, errors) = aic(files.path(), &["check", "a.yaml", "--schemas", "crd.yaml"]);
         assert!(errors.contains(&format!("{severity}[AIC1616]")), "{errors}");
+    }
+}
+
+#[test]
+fn a_host_reboots_if_its_new_pool_has_other_boot_settings() {
+    let design = |split: usize, settings: &str| {
+        project(&format!(
+            r#"use std
+            cluster lab {{ kubernetes = "1.36" }}
+            host node[5] : server_1u
+            fabric lan : ethernet {{ attach = all, existing = true }}
+            network lan {{ cidr = 10.10.0.0/24 }}
+            control_plane {{ hosts = node[0] }}
+            pool a {{ hosts = node[1..{split}] }}
+            pool b {{ hosts = node[{split}..5]
+                {settings}
+            }}"#
+        ))
+    };
+
+    for (settings, reboots) in [("hugepages { size = 1GiB, count = 4 }", true), ("", false)] {
+        let comparison = crate::common::compared(&design(4, settings), &design(3, settings));
+        let mut impacts = comparison.changes.iter().map(|change| change.impact);
+        assert_eq!(impacts.any(|impact| impact == aic::compare::Impact::Reboot), reboots);
+
+        let script = crate::common::commands(&comparison);
+        assert!(!reboots || script.contains("node-3") && !script.contains("node-4"), "{script}");
     }
 }
