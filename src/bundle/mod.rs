@@ -69,20 +69,24 @@ fn slowest_first(files: &Files) -> Vec<(&str, &File)> {
 fn file(content: Content) -> File {
     match content {
         Content::Text(text) => File::Text(text),
-        Content::Documents(documents) => File::Text(yaml_of(&documents)),
+        Content::Documents(documents) => File::Text(yaml_of(documents)),
         Content::Stream(stream) => File::Stream(stream),
     }
 }
 
-/// The minimum number of documents in a file for parallel rendering.
-const PARALLEL_THRESHOLD: usize = 1000;
+/// The number of documents that one thread renders at a time.
+const BATCH: usize = 250;
 
-/// Renders a multi-document YAML file.
-fn yaml_of(documents: &[Document]) -> String {
-    parallel::parts(documents, PARALLEL_THRESHOLD, |part| {
-        part.iter().map(yaml::document).collect::<Vec<_>>().join("---\n")
-    })
-    .join("---\n")
+/// Renders a multi-document YAML file. Each document is freed while it is still in the CPU's cache.
+fn yaml_of(documents: Vec<Document>) -> String {
+    let count = documents.len().div_ceil(BATCH);
+    let mut rest = documents.into_iter();
+    let batches = Vec::from_iter((0..count).map(|_| Vec::from_iter(rest.by_ref().take(BATCH))));
+
+    let render = |batch: Vec<Document>| {
+        Vec::from_iter(batch.into_iter().map(|document| yaml::document(&document))).join("---\n")
+    };
+    parallel::consume(batches, render).join("---\n")
 }
 
 /// Renders all files to strings for comparison.

@@ -86,8 +86,7 @@ pub struct Topology {
     graphs: Table<System, DeviceGraph>,
     /// Each host's indices into `addresses`.
     host_addresses: Table<Host, Vec<u32>>,
-    /// Each fabric's attached ports, sorted by host and then in `attach` order.
-    attached: Table<Fabric, Vec<PortRef>>,
+    attached: Table<Fabric, AttachedPorts>,
 }
 
 impl Topology {
@@ -134,7 +133,7 @@ impl Topology {
     fn completed(mut self, design: &Design) -> Self {
         self.cable(design);
         self.analyses = design.fabrics.iter().map(|_| OnceLock::new()).collect();
-        self.attached = design.fabrics.map(ports_by_host);
+        self.attached = design.fabrics.map(|fabric| AttachedPorts::new(design, fabric));
         addresses::assign(design, &mut self);
         self.number_routed(design);
         self.index_addresses(design);
@@ -205,10 +204,8 @@ impl Topology {
 
     /// The ports of a host on a fabric, in the order of `attach`.
     pub fn ports_of_host(&self, fabric: FabricId, host: HostId) -> &[PortRef] {
-        let Some(ports) = self.attached.get(fabric) else { return &[] };
-        let first = ports.partition_point(|p| p.host < host);
-        let count = ports[first..].partition_point(|p| p.host == host);
-        &ports[first..first + count]
+        let Some(attached) = self.attached.get(fabric) else { return &[] };
+        attached.of_host.get(host).map_or(&[], |range| &attached.ports[range.clone()])
     }
 
     /// The addresses of a host, on all networks.
@@ -381,9 +378,24 @@ pub(crate) fn is_management(design: &Design, port: PortRef) -> bool {
     matches!(&device_of(design, port).kind, DeviceKind::Nic(nic) if nic.is_management())
 }
 
-/// Sorts a fabric's ports by host, preserving `attach` order within each host.
-fn ports_by_host(fabric: &Fabric) -> Vec<PortRef> {
-    let mut ports = fabric.attach.clone();
-    ports.order_by_key(|port| port.host);
-    ports
+/// A fabric's ports, sorted by host and then in `attach` order.
+#[derive(Clone, Debug)]
+struct AttachedPorts {
+    ports: Vec<PortRef>,
+    of_host: Table<Host, std::ops::Range<usize>>,
+}
+
+impl AttachedPorts {
+    fn new(design: &Design, fabric: &Fabric) -> Self {
+        let mut ports = fabric.attach.clone();
+        ports.order_by_key(|port| port.host);
+
+        let mut of_host = design.hosts.map(|_| 0..0);
+        let mut start = 0;
+        for own in ports.chunk_by(|a, b| a.host == b.host) {
+            of_host[own[0].host] = start..start + own.len();
+            start += own.len();
+        }
+        Self { ports, of_host }
+    }
 }

@@ -47,7 +47,13 @@ pub fn unnamed(design: &Design) -> Vec<Port> {
 
 /// Whether [`unnamed`] returns any port.
 pub(crate) fn has_unnamed(design: &Design) -> bool {
-    !unnamed_ports(design).is_empty()
+    let pools = design.pools_of_hosts();
+    let has_one = |id| unnamed_on(design, id, &pools).next().is_some();
+    configures_hosts(design) && design.fabrics.ids().into_iter().any(has_one)
+}
+
+fn configures_hosts(design: &Design) -> bool {
+    !design.cluster.distribution.is_cloud() && !design.cluster.has(Existing::Kubernetes)
 }
 
 /// The number of ports that [`unfound`] returns.
@@ -60,7 +66,7 @@ pub(crate) fn count_unfound(design: &Design) -> usize {
 }
 
 fn unnamed_ports(design: &Design) -> Vec<(FabricId, PortRef)> {
-    if design.cluster.distribution.is_cloud() || design.cluster.has(Existing::Kubernetes) {
+    if !configures_hosts(design) {
         return Vec::new();
     }
     let pools = design.pools_of_hosts();
@@ -84,8 +90,10 @@ fn unnamed_on(
                 network.fabric == id && serves_storage(design, network, pools[port.host])
             })
     };
-    let ports = fabric_ports(fabric).filter(is_interface);
-    let unnamed = ports.filter(move |port| has_no_name(design, fabric, **port));
+
+    // Most rails have declared names, which is the faster test.
+    let ports = fabric_ports(fabric).filter(move |port| has_no_name(design, fabric, **port));
+    let unnamed = ports.filter(is_interface);
     unnamed.map(move |port| (id, *port))
 }
 

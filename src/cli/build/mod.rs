@@ -100,6 +100,9 @@ fn finish(
         stale |= !(update_lock(target, compilation, arguments)?
             && write_or_check(&dir, files, compilation, arguments)?);
     }
+
+    // The process ends here, and freeing a large plan takes time.
+    std::mem::forget(compilations);
     Ok(i32::from(stale))
 }
 

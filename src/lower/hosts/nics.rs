@@ -44,9 +44,11 @@ fn missing_macs_note(ports: usize) -> String {
 }
 
 fn table(c: &Compilation, out: &mut dyn Write) -> io::Result<()> {
-    let links = links_of_hosts(c);
+    let unnamed = nics::unnamed(&c.design);
+    let links = links_of_hosts(c, &unnamed);
+
     writeln!(out, "{},port,switch,switch_port", nics::COLUMNS.join(","))?;
-    for nic in nics::unnamed(&c.design) {
+    for nic in unnamed {
         let host = &c.design.hosts[nic.port.host];
         let mac = host.macs.get(&nic.interface).map_or("", String::as_str);
         let link = links.get(&(nic.port, nic.fabric, nic.plane));
@@ -64,10 +66,16 @@ fn table(c: &Compilation, out: &mut dyn Write) -> io::Result<()> {
     Ok(())
 }
 
-/// The links of hosts by port, fabric and plane.
-fn links_of_hosts(c: &Compilation) -> FxHashMap<(PortRef, FabricId, u8), &LinkPlan> {
+/// The links of hosts by port, fabric and plane, in the fabrics of `ports`.
+fn links_of_hosts<'a>(
+    c: &'a Compilation,
+    ports: &[nics::Port],
+) -> FxHashMap<(PortRef, FabricId, u8), &'a LinkPlan> {
+    let mut is_wanted = c.design.fabrics.map(|_| false);
+    ports.iter().for_each(|port| is_wanted[port.fabric] = true);
+
     let key = |link: &LinkPlan| match link.a {
-        End::Host(port) => Some((port, link.fabric(), link.plane)),
+        End::Host(port) if is_wanted[link.fabric()] => Some((port, link.fabric(), link.plane)),
         _ => None,
     };
     c.topology.links.iter().filter_map(|link| Some((key(link)?, link))).collect()
