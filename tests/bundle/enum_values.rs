@@ -1,6 +1,6 @@
 //! Checks that every enum value in the language schema is used by a test design. Each design must
-//! build without errors, satisfy the upstream schemas and have no dangling references. A snapshot
-//! of digests shows when the files of one of these designs change.
+//! build without errors, satisfy the upstream schemas and have no dangling references. Its record
+//! in `tests/data/bundles` shows how its files change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -8,7 +8,7 @@ use std::path::Path;
 use crate::bundle::install_sim::{self, simulate_install};
 use crate::common::bundle::Bundle;
 use crate::common::schemas::Objects;
-use crate::common::{StringMap, digest};
+use crate::common::{EXAMPLES, StringMap, digest};
 use aic::base::parallel;
 use aic::lang::{Lang, Node, Options, Value};
 use aic::lower::Content;
@@ -493,10 +493,10 @@ struct Built {
     failures: Vec<String>,
     values: EnumValues,
     objects: Objects,
-    digests: String,
+    files: StringMap,
 }
 
-/// Returns the errors in a design and its bundle, and adds its objects and digests to `built`.
+/// Returns the errors in a design and its bundle, and adds its objects and files to `built`.
 fn check_case(sources: &BTreeMap<String, String>, case: usize, built: &mut Built) -> Vec<String> {
     let c = aic::compile(sources, "cluster.aic", Options::default());
     if c.has_errors() {
@@ -526,23 +526,8 @@ fn check_case(sources: &BTreeMap<String, String>, case: usize, built: &mut Built
     let files = aic::bundle::texts(aic::bundle::render(artifacts, &c), &c);
     errors.extend(crate::bundle::readers::validate(&files));
     errors.extend(simulate_install(&c, &install_sim::bundle::Bundle::read(&files)));
-    built.digests = digests(&files);
+    built.files = files;
     errors
-}
-
-/// A digest for each top-level directory of a bundle, and one for the files beside them.
-fn digests(files: &StringMap) -> String {
-    let mut directories: BTreeMap<&str, String> = BTreeMap::new();
-    for (path, text) in files {
-        let directory = path.split_once('/').map_or(".", |(directory, _)| directory);
-        directories.entry(directory).or_default().extend([path.as_str(), text]);
-    }
-
-    let mut line = String::new();
-    for (directory, text) in directories {
-        line += &format!(" {directory}={:08x}", digest(&text) >> 32);
-    }
-    line
 }
 
 /// Finds explanatory comments that refer to a missing field, and alerts without a runbook.
@@ -572,6 +557,17 @@ fn build(id: usize, case: &Case) -> Built {
         built.failures.push(format!("case {id} ({}): {error}", case.0));
     }
 
+    // The name depends on the edits, so that a new case renames no other record.
+    let base = case.0.trim_end_matches(".aic").rsplit('/').next().unwrap();
+    let name = format!("{base}-{:08x}", digest(&format!("{:?}", case.1)) >> 32);
+    let mut bases = Vec::from_iter(EXAMPLES.iter().copied().filter(|example| *example == base));
+    bases.extend(super::examples::COMMITTED_BUNDLES);
+    built.failures.extend(super::records::difference(
+        &name,
+        &std::mem::take(&mut built.files),
+        &bases,
+    ));
+
     let lang = Lang::elaborate(&sources, "cluster.aic", Options::default(), false);
     for kind in kinds() {
         for object in lang.objects_of(kind.name).iter() {
@@ -592,19 +588,16 @@ fn every_enum_value_is_built() {
         .collect();
 
     let results = parallel::each(&cases, 2, |(id, case)| build(*id, case));
-    let mut listing = String::new();
-    for ((id, (base, _)), result) in cases.iter().zip(results) {
+    for result in results {
         failures.extend(result.failures);
         built.extend(result.values);
         for (kind, items) in result.objects {
             objects.entry(kind).or_default().extend(items);
         }
-        listing += &format!("case {id} ({base}):{}\n", result.digests);
     }
 
     failures.extend(crate::common::schemas::validate_objects(&objects).0);
     assert!(failures.is_empty(), "{}", failures.join("\n"));
-    insta::assert_snapshot!("digests", listing);
 
     let mut all = EnumValues::new();
     kinds().for_each(|kind| schema_values(kind.name, kind, &mut all));

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::common::{
-    EXAMPLES, StringMap, build_bundle, bundle_of, digest, edited, example, numbers,
+    EXAMPLES, StringMap, assert_file, build_bundle, bundle_of, edited, example, numbers,
 };
 
 use aic::Compilation;
@@ -40,32 +40,26 @@ fn problems(c: &Compilation) -> Vec<String> {
 }
 
 /// Examples whose full bundle is committed for readers: on-premises, small and cloud. The other
-/// examples have only a file listing.
-const COMMITTED_BUNDLES: [&str; 3] = ["atlas", "starter", "eks"];
+/// examples have a file listing, and a record in `tests/data/bundles`.
+pub const COMMITTED_BUNDLES: [&str; 3] = ["starter", "atlas", "eks"];
 
-/// To regenerate the bundles, run `UPDATE_BUNDLES=1 cargo test --test suite examples::`. Review the
-/// output of `.ci/bundles HEAD` before you commit.
+#[test]
+fn examples_match_their_records() {
+    let mut differences = Vec::new();
+    for name in EXAMPLES.iter().filter(|name| !COMMITTED_BUNDLES.contains(name)) {
+        let files = bundle_of(name);
+        assert_file(format!("examples/{name}/bundle.txt"), &bundle_listing(files));
+        differences.extend(super::records::difference(name, files, &COMMITTED_BUNDLES));
+    }
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
+}
+
+/// To regenerate the bundles, run `UPDATE_BUNDLES=1 cargo test --test suite examples::`.
 #[test]
 fn examples_match_committed_bundles() {
     let update = std::env::var("UPDATE_BUNDLES").is_ok();
-    for name in EXAMPLES {
+    for name in COMMITTED_BUNDLES {
         let (folder, files) = (root().join("examples").join(name), bundle_of(name));
-        if !COMMITTED_BUNDLES.contains(name) {
-            let (path, list) = (folder.join("bundle.txt"), bundle_listing(files));
-            if update {
-                std::fs::write(&path, &list).unwrap();
-            }
-            let old = std::fs::read_to_string(&path).unwrap();
-            let other: Vec<&str> =
-                list.lines().filter(|line| !old.lines().any(|old| old == *line)).collect();
-            assert!(
-                old == list,
-                "{name}: the bundle does not match bundle.txt; `.ci/bundles HEAD` shows the \
-                difference\n{}",
-                other.join("\n")
-            );
-            continue;
-        }
         if update {
             let c = compile(&folder, "cluster.aic");
             aic::bundle::write(
@@ -82,16 +76,12 @@ fn examples_match_committed_bundles() {
             "{name}: files"
         );
         for (path, text) in files {
-            let old = std::fs::read_to_string(folder.join("build").join(path)).unwrap();
-            assert!(
-                old == *text,
-                "{name}/build/{path} differs; build the example and read the diff"
-            );
+            assert_file(folder.join("build").join(path), text);
         }
     }
 }
 
-/// Lists the digest, path and objects of each file in a bundle.
+/// Lists the path and objects of each file in a bundle.
 fn bundle_listing(files: &StringMap) -> String {
     let object_id = |document: &str| {
         let field = |start: &str| document.lines().find_map(|line| line.strip_prefix(start));
@@ -104,10 +94,7 @@ fn bundle_listing(files: &StringMap) -> String {
             String::new()
         }
     };
-    files
-        .iter()
-        .map(|(path, text)| format!("{:016x} {path}{}\n", digest(text), objects(path, text)))
-        .collect()
+    files.iter().map(|(path, text)| format!("{path}{}\n", objects(path, text))).collect()
 }
 
 #[test]
@@ -154,7 +141,10 @@ fn a_pool_may_be_called_hosts() {
     ] {
         *text = text.replace(old, new);
     }
-    let page = &build(&files)["hosts/README.md"];
+    let bundle = build(&files);
+    assert!(bundle.contains_key("hosts/hosts/lvm.sh"), "the pool was not renamed");
+
+    let page = &bundle["hosts/README.md"];
     assert!(page.contains("| hosts/POOL/lvm.sh |"), "{page}");
 }
 

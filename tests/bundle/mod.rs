@@ -21,6 +21,7 @@ pub mod provision;
 pub mod rails;
 pub mod readers;
 pub mod readme_design;
+mod records;
 pub mod references;
 pub mod released;
 pub mod small_clusters;

@@ -2,6 +2,9 @@
 
 pub mod briefs;
 pub mod bundle;
+pub mod cases;
+pub mod edits;
+pub mod recorded;
 pub mod schemas;
 
 use std::collections::BTreeMap;
@@ -71,6 +74,13 @@ pub fn build_bundle(c: &Compilation) -> StringMap {
         .collect();
     assert!(errors.is_empty(), "{errors:#?}");
     aic::bundle::texts(aic::bundle::render(aic::lower::lower(c), c), c)
+}
+
+/// Asserts that a generated file is current. `UPDATE_BUNDLES=1` rewrites it.
+pub fn assert_file(path: impl AsRef<Path>, text: &str) {
+    if let Some(difference) = recorded::difference(path.as_ref(), text, "UPDATE_BUNDLES") {
+        panic!("{difference}");
+    }
 }
 
 /// The 64-bit FNV-1a digest of a text.

@@ -52,7 +52,7 @@ fn problems(files: &StringMap, arguments: &[&str]) -> Vec<Value> {
 /// The pod specifications in the wrong versions of the rules' cases.
 fn faulty_pods() -> Vec<Value> {
     let mut pods = BTreeMap::new();
-    for text in crate::rules::cases::wrong_manifests() {
+    for text in crate::common::cases::wrong_manifests() {
         for document in aic::manifests::yaml::parse(FileId(0), &text).0 {
             for spec in
                 document.everywhere("spec").into_iter().filter(|spec| spec.has("containers"))

@@ -88,7 +88,7 @@ fn export_inputs() {
     for (name, base, edits, ..) in crate::review::impacts::PAIRS {
         export_pair(&format!("edit-{name}"), &example(base), with_edits(&example(base), edits));
     }
-    for case in crate::rules::cases::cases() {
+    for case in crate::common::cases::cases() {
         let commands = format!("{CHECK}{}", manifest_commands(&case.wrong));
         export(&format!("case-{}-wrong", name(&case.path)), &case.wrong, &commands);
         export(&format!("case-{}-right", name(&case.path)), &case.right, BUILD);

@@ -1,7 +1,7 @@
 //! The built-in rules and the diagnostic pipeline.
 
 mod applications;
-pub mod cases;
+mod cases;
 mod edits;
 pub mod field_paths;
 pub mod front_ends;

@@ -2,7 +2,7 @@
 
 use aic::base::{Diagnostic, Severity};
 
-use super::edits::{apply, compile};
+use crate::common::edits::{apply, compile};
 use crate::common::{StringMap, example, reported, with_edits};
 
 fn design(declarations: &str) -> StringMap {

@@ -1,0 +1,91 @@
+//! Runs each file of `tests/cases` as a named test: `cargo test --test cases D0301-slot`.
+#![allow(clippy::disallowed_methods, reason = "tests read and update the repository")]
+
+#[path = "common/cases.rs"]
+mod cases;
+#[path = "common/edits.rs"]
+mod edits;
+#[path = "common/recorded.rs"]
+mod recorded;
+
+use std::collections::BTreeSet;
+
+use aic::Compilation;
+use aic::lang::Options;
+use aic::rules::levels::Levels;
+use cases::{Case, Files, PRINTED};
+use libtest_mimic::{Arguments, Failed, Trial};
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+fn main() {
+    let mut trials = Vec::new();
+    for case in cases::cases() {
+        let name = case.path.file_stem().unwrap().display().to_string();
+        trials.push(Trial::test(name, move || run(&case)));
+    }
+    libtest_mimic::run(&Arguments::from_args(), trials).exit()
+}
+
+fn run(case: &Case) -> Result<(), Failed> {
+    let mut failures = Vec::new();
+    let mut text = case.text.clone();
+    if !case.codes.is_empty() {
+        let printed = check_wrong(case, &mut failures);
+        text = format!("{}\n{PRINTED}{}", text.trim_end(), printed.trim_end());
+    }
+    check_right(case, &mut failures);
+
+    let text: String = text.lines().map(|line| format!("{}\n", line.trim_end())).collect();
+    failures.extend(recorded::difference(&case.path, &text, "UPDATE_CASES"));
+    if failures.is_empty() { Ok(()) } else { Err(failures.join("\n").into()) }
+}
+
+fn compile(case: &Case, files: &Files) -> Compilation {
+    let mut levels = Levels::default();
+    // The shared design has a volume that only some cases mount.
+    let ignored = ["manifest-unread", "unused-volume"]
+        .into_iter()
+        .filter(|_| !case.codes.contains("AIC1229"));
+    // It also has no storage for Prometheus.
+    let ignored = ignored.chain(["ephemeral-metrics"]);
+    for rule in case.besides.iter().map(String::as_str).chain(ignored) {
+        levels.set(aic::rules::levels::Level::Allow, rule).unwrap();
+    }
+    aic::check(files, "cluster.aic", Options::default(), &levels).compilation
+}
+
+/// Returns the diagnostics of the wrong design, as the terminal shows them.
+fn check_wrong(case: &Case, failures: &mut Vec<String>) -> String {
+    let c = compile(case, &case.wrong);
+    let codes: BTreeSet<String> = c.diagnostics.iter().map(|d| d.code.to_owned()).collect();
+    if codes != case.codes {
+        failures.push(format!("reported {codes:?}, expected {:?}", case.codes));
+    }
+
+    if c.diagnostics.iter().any(|found| !found.fixes.is_empty()) {
+        edits::try_every_edit("an edit", &case.wrong, failures);
+    }
+    c.diagnostics.iter().map(|d| aic::cli::render::human(d, &c.sources, false, true)).collect()
+}
+
+fn check_right(case: &Case, failures: &mut Vec<String>) {
+    let c = compile(case, &case.right);
+    for found in &c.diagnostics {
+        failures.push(format!("the right design reports {}: {}", found.code, found.message));
+    }
+    if case.bundle.is_empty() || !failures.is_empty() {
+        return;
+    }
+
+    let files = aic::bundle::texts(aic::bundle::render(aic::lower::lower(&c), &c), &c);
+    for (is_expected, file, text) in &case.bundle {
+        match files.get(file).map(|content| content.contains(text)) {
+            None => failures.push(format!("the bundle has no {file}")),
+            Some(false) if *is_expected => failures.push(format!("{file} lacks `{text}`")),
+            Some(true) if !is_expected => failures.push(format!("{file} contains `{text}`")),
+            Some(_) => {}
+        }
+    }
+}

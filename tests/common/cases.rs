@@ -1,0 +1,109 @@
+//! Real-world failures, each reduced to a minimal design.
+//!
+//! Line 1 of `tests/cases/<id>.txt` has the catalogue IDs and a title. Line 2 has the expected
+//! codes, or `derived` if the compiler makes the mistake impossible. Codes after `besides` are true
+//! for both designs, because they omit a part of the cluster. The design follows, with a
+//! two-column prefix: `- ` marks lines of the wrong design only, and `+ ` marks lines of the right
+//! design, which must have no diagnostics. `=== name` starts another file. The bundle of the right
+//! design must contain each `> file: text` and no `! file: text`. The file ends with the
+//! diagnostics of the wrong design. To regenerate them, run
+//! `UPDATE_CASES=1 cargo test --test cases`.
+#![allow(dead_code, reason = "two test binaries use different parts of a case")]
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+/// The separator before the expected diagnostics.
+pub const PRINTED: &str = "\n────\n";
+
+pub type Files = BTreeMap<String, String>;
+
+pub struct Case {
+    pub path: PathBuf,
+    pub text: String,
+    pub ids: Vec<u32>,
+    pub codes: BTreeSet<String>,
+    pub besides: Vec<String>,
+    pub wrong: Files,
+    pub right: Files,
+    pub bundle: Vec<(bool, String, String)>,
+}
+
+pub fn cases() -> Vec<Case> {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases");
+    let read = |path: &Path| std::fs::read_to_string(path).unwrap();
+    let shared: Files = std::fs::read_dir(dir.join("lab"))
+        .unwrap()
+        .map(|file| file.unwrap())
+        .map(|file| (file.file_name().into_string().unwrap(), read(&file.path())))
+        .collect();
+    let mut paths: Vec<PathBuf> = std::fs::read_dir(&dir)
+        .unwrap()
+        .map(|file| file.unwrap().path())
+        .filter(|path| path.extension().is_some())
+        .collect();
+    paths.sort();
+    paths.iter().map(|path| parse(path, &read(path), &shared)).collect()
+}
+
+fn parse(path: &Path, text: &str, shared: &Files) -> Case {
+    let text = text.split(PRINTED).next().unwrap().to_owned();
+    let mut lines = text.lines();
+    let ids = lines
+        .next()
+        .unwrap()
+        .split(':')
+        .next()
+        .unwrap()
+        .split(' ')
+        .filter_map(|id| id.strip_prefix('M')?.parse().ok())
+        .collect();
+    let mut words = lines.next().unwrap().split(' ').skip(1).map(str::to_owned);
+    let codes = words.by_ref().take_while(|word| word != "besides").collect();
+    let besides = words.collect();
+    let (mut wrong, mut right, mut bundle) = (shared.clone(), shared.clone(), Vec::new());
+    let mut name = "cluster.aic";
+    for line in lines.skip(1) {
+        if let Some(file) = line.strip_prefix("=== ") {
+            name = file;
+            continue;
+        }
+        let (mark, rest) = line.split_at_checked(2).unwrap_or((line, ""));
+        match mark {
+            "> " | "! " => {
+                let (file, text) = rest.split_once(": ").unwrap();
+                bundle.push((mark == "> ", file.to_owned(), text.to_owned()));
+            }
+            "- " => add(&mut wrong, name, rest),
+            "+ " => add(&mut right, name, rest),
+            "" | "  " => {
+                add(&mut wrong, name, rest);
+                add(&mut right, name, rest);
+            }
+            _ => panic!("{}: unknown line prefix {mark:?}", path.display()),
+        }
+    }
+    Case { path: path.to_owned(), ids, codes, besides, wrong, right, bundle, text }
+}
+
+fn add(files: &mut Files, name: &str, line: &str) {
+    let text = files.entry(name.to_owned()).or_default();
+    // `‹1100KiB›` expands to a string of that size.
+    let long = line.split_once('‹').and_then(|(before, rest)| {
+        let (size, after) = rest.split_once("KiB›")?;
+        Some(format!("{before}{}{after}", "x".repeat(size.parse::<usize>().ok()? << 10)))
+    });
+    text.push_str(long.as_deref().unwrap_or(line));
+    text.push('\n');
+}
+
+/// The YAML files in which a manifest rule finds a fault.
+pub fn wrong_manifests() -> Vec<String> {
+    let faulty =
+        cases().into_iter().filter(|case| case.codes.iter().any(|code| code.starts_with("AIC16")));
+    faulty
+        .flat_map(|case| case.wrong)
+        .filter(|(path, _)| path.ends_with(".yaml"))
+        .map(|(_, text)| text)
+        .collect()
+}
