@@ -60,6 +60,9 @@ fn explain(code: &str) -> Result<i32, String> {
             docs/verify.md` for its thresholds."
         ));
     }
+
+    // Version 0.5 has a separate page for the options.
+    let code = if code == "docs/options.md" { "docs/commands.md" } else { code };
     if let Some(rule) = rules::resolve(code) {
         if let Some(check) = rule.checks.iter().find(|check| check.name == code) {
             print_line(&format!(

@@ -43,7 +43,6 @@ pub(crate) const GUIDES: &[Guide] = guides![
     "troubleshooting",
     "limits",
     "commands",
-    "options",
     "language",
     "expressions",
     "library",

@@ -186,12 +186,25 @@ fn group_rows(out: &mut String, group: &Group, indent: &str) {
         Repeat::Array => " name[count] (repeatable)",
     };
     let need = if group.required { "**required**" } else { "" };
-    let _ = writeln!(
-        out,
-        "| {indent}`{}`{repeat} {{ … }} | | {need} | {} |",
-        group.shape.name, group.shape.doc
+    let Shape { name, doc, .. } = group.shape;
+    let _ = write!(out, "| {indent}`{name}`{repeat} {{ … }} | | {need} | {doc}");
+
+    let mut members = String::new();
+    table(
+        &mut members,
+        group.shape,
+        group.shape.fields,
+        group.shape.groups,
+        &format!("{indent}· "),
     );
-    table(out, group.shape, group.shape.fields, group.shape.groups, &format!("{indent}· "));
+
+    // Several kinds and models share some long groups, such as `port`.
+    let is_long = members.lines().count() > 8;
+    if is_long && out.replace("· ", "").contains(&members.replace("· ", "")) {
+        let _ = writeln!(out, " It has the same fields as the first `{name}` above. |");
+    } else {
+        let _ = write!(out, " |\n{members}");
+    }
 }
 
 /// Lists the defaults of unset fields as Markdown, including the fields of omitted groups.

@@ -6,19 +6,12 @@ use aic::design::{DeviceKind, System};
 use aic::schema::{KINDS, Models, Need, Shape};
 use regex::Regex;
 
-use crate::common::{aic, checked};
+use crate::common::{aic, assert_file, checked};
 
 fn assert_current(name: &str, title: &str, body: &str) {
-    let (path, text) =
-        (format!("docs/{name}.md"), format!("# {title}\n\nThis page is generated. {body}"));
-    if std::env::var_os("UPDATE_BUNDLES").is_some()
-        && std::fs::read_to_string(&path).unwrap() != text
-    {
-        std::fs::write(&path, &text).unwrap();
-    }
-    assert!(
-        std::fs::read_to_string(&path).unwrap() == text,
-        "{path} is stale; set UPDATE_BUNDLES=1"
+    assert_file(
+        &format!("docs/{name}.md"),
+        &format!("# {title}\n\nThis page is generated. {body}"),
     );
 }
 
@@ -37,7 +30,7 @@ fn add_command(path: &[&str], page: &mut String) {
 
     let lines = Vec::from_iter(help.trim_end().lines().map(str::trim_end));
     *page += &format!(
-        "\n## {}\n\n```text\n{}\n```\n",
+        "\n### {}\n\n```text\n{}\n```\n",
         [&["aic"], path].concat().join(" "),
         lines.join("\n")
     );
@@ -57,13 +50,15 @@ fn add_command(path: &[&str], page: &mut String) {
 }
 
 #[test]
-fn the_options_page_is_current() {
-    let mut page =
-        "It has the help of every command. [Commands](commands.md) groups them by task.\n"
-            .to_owned();
+fn the_options_of_the_commands_are_current() {
+    const START: &str =
+        "\n## Options\n\nThis section is generated from the help of each command.\n";
+    let old = std::fs::read_to_string("docs/commands.md").unwrap();
+
+    let mut page = old.split(START).next().unwrap().to_owned() + START;
     add_command(&[], &mut page);
     assert!(page.contains("--minimize"));
-    assert_current("options", "Command options", &page);
+    assert_file("docs/commands.md", &page);
 }
 
 fn add_values(shape: &Shape, owner: &str, rows: &mut Vec<Vec<String>>) {
@@ -76,12 +71,15 @@ fn add_values(shape: &Shape, owner: &str, rows: &mut Vec<Vec<String>>) {
         [(owner.to_owned(), shape.fields, shape.groups)].into_iter().chain(variants)
     {
         for field in fields.iter().filter(|field| field.need == Need::Computed) {
-            rows.push(vec![
+            let row = vec![
                 format!("`{owner}`"),
                 format!("`{}`", field.name),
                 field.ty.text(),
                 field.doc.into(),
-            ]);
+            ];
+            if !rows.contains(&row) {
+                rows.push(row);
+            }
         }
         for group in groups {
             add_values(group.shape, group.shape.name, rows);
