@@ -138,7 +138,7 @@ if step 'Label and taint the nodes'; then
 fi
 
 if step 'Install cilium'; then
-  helm upgrade --install cilium cilium --repo https://helm.cilium.io/ --version 1.19.6 --namespace kube-system --values cilium/values.yaml --wait --timeout 20m
+  helm upgrade --install cilium cilium --repo https://helm.cilium.io/ --version 1.20.0 --namespace kube-system --values cilium/values.yaml --wait --timeout 20m
 fi
 
 if step 'Install cert-manager'; then
@@ -156,6 +156,18 @@ if step 'Install node-feature-discovery'; then
 fi
 
 if step 'Install network-operator'; then
+  installed=$(helm list --namespace nvidia-network-operator --short --filter '^network-operator$')
+  if [ -n "$installed" ]; then
+    rendered=$(mktemp -d)
+    helm template network-operator network-operator --repo https://helm.ngc.nvidia.com/nvidia --version 26.4.1 --values network-operator/values.yaml \
+      --include-crds --output-dir "$rendered" >/dev/null
+    for crd in "$rendered"/*/charts/*/crds/*.yaml; do
+      [ -f "$crd" ] || continue
+      present=$(kubectl get -f "$crd" --ignore-not-found -o name)
+      [ -n "$present" ] || kubectl apply --server-side -f "$crd"
+    done
+    rm -r "$rendered"
+  fi
   helm upgrade --install network-operator network-operator --repo https://helm.ngc.nvidia.com/nvidia --version 26.4.1 --namespace nvidia-network-operator --values network-operator/values.yaml --wait --timeout 20m
 fi
 

@@ -142,7 +142,7 @@ if step 'Install gateway-api'; then
 fi
 
 if step 'Install cilium'; then
-  helm upgrade --install cilium cilium --repo https://helm.cilium.io/ --version 1.19.6 --namespace kube-system --values cilium/values.yaml --wait --timeout 20m
+  helm upgrade --install cilium cilium --repo https://helm.cilium.io/ --version 1.20.0 --namespace kube-system --values cilium/values.yaml --wait --timeout 20m
 fi
 
 if step 'Install agentgateway-crds'; then

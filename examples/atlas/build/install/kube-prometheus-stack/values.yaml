@@ -4,15 +4,20 @@ prometheus:
   prometheusSpec:
     replicas: 2
     retention: 15d
-    retentionSize: 45GB
+    retentionSize: 90GB
     storageSpec:
-      emptyDir:
-        sizeLimit: 50Gi
+      volumeClaimTemplate:
+        spec:
+          storageClassName: ceph-shared
+          accessModes:
+          - ReadWriteOnce
+          resources:
+            requests:
+              storage: 100Gi
     resources:
       requests:
         cpu: "1"
         memory: 8Gi
-        ephemeral-storage: 55Gi
       limits:
         memory: 8Gi
     ruleSelectorNilUsesHelmValues: false
