@@ -42,7 +42,7 @@ pub fn measure(design: &Design, topology: &mut Topology) {
     let mut links = std::mem::take(&mut topology.links);
     let kinds = Kinds::new(design, topology, &links);
     let cages = Cages::new(topology, &links, &routes, &kinds);
-    let (mut too_long, mut unsolved) = (Vec::new(), Vec::new());
+    let (mut too_long, mut locked_too_long, mut unsolved) = (Vec::new(), Vec::new(), Vec::new());
 
     for (i, (link, route)) in links.iter_mut().zip(&routes).enumerate() {
         let kind = &kinds.all[kinds.of_link[i] as usize];
@@ -61,6 +61,9 @@ pub fn measure(design: &Design, topology: &mut Topology) {
         if let Some(cable) = locked.get(i).copied().flatten() {
             link.medium = cable.medium.unwrap_or(link.medium);
             link.centimetres = cable.centimetres.unwrap_or(link.centimetres);
+            if !topology.listed.contains_key(&i) {
+                locked_too_long.extend(beyond_own_reach(kind, i as u32, link));
+            }
         } else if route.stated
             && let Some(fault) = beyond_reach(kind, i as u32, link)
         {
@@ -74,8 +77,21 @@ pub fn measure(design: &Design, topology: &mut Topology) {
     }
 
     (topology.too_long, topology.unsolved, topology.links) = (too_long, unsolved, links);
+    topology.locked_too_long = locked_too_long;
     topology.as_locked = locked.iter().map(|cable| cable.is_some_and(|c| c.is_as_locked)).collect();
     number_cables(design, topology, &locked);
+}
+
+/// Whether a cable with fixed plugs is longer than any known cable of its medium.
+fn beyond_own_reach(kind: &Kind, number: u32, link: &LinkPlan) -> Option<TooLong> {
+    let LinkPlan { medium, centimetres, .. } = *link;
+    let reach = kind.made_of(medium).map(|solution| solution.reach).max()?;
+    (medium.has_plugs() && reach < centimetres).then_some(TooLong {
+        link: number,
+        centimetres,
+        medium,
+        reach,
+    })
 }
 
 /// Returns an error if the link exceeds the reach of every preferred medium.

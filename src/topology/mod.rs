@@ -58,6 +58,8 @@ pub struct Topology {
     pub too_long: Vec<cables::TooLong>,
     /// The indices of the other links for which no known parts exist.
     pub(crate) unsolved: Vec<u32>,
+    /// The cables of the lock file that are longer than their medium reaches.
+    pub(crate) locked_too_long: Vec<cables::TooLong>,
     /// Rack placement errors.
     pub rack_faults: Vec<racks::RackFault>,
     /// All addresses of hosts and switches.

@@ -187,3 +187,19 @@ fn a_host_reboots_if_its_new_pool_has_other_boot_settings() {
         assert!(!reboots || script.contains("node-3") && !script.contains("node-4"), "{script}");
     }
 }
+
+#[test]
+fn a_locked_cable_can_be_too_long() {
+    let files = directory(&[("cluster.aic", &example("training")["cluster.aic"])]);
+    assert_eq!(aic(files.path(), &["lock"]).0, 0);
+    assert!(!aic(files.path(), &["check"]).2.contains("AIC0407"));
+
+    let path = files.path().join("cluster.lock");
+    let lock = std::fs::read_to_string(&path).unwrap();
+    std::fs::write(path, lock.replacen("dac,3m", "dac,10m", 1)).unwrap();
+
+    let (code, _, errors) = aic(files.path(), &["build"]);
+    assert!(code == 0 && errors.contains("warning[AIC0407]"), "{errors}");
+    let parts = std::fs::read_to_string(files.path().join("build/network/bom.csv")).unwrap();
+    assert!(parts.contains("no known part"), "{parts}");
+}

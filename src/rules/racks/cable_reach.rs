@@ -25,6 +25,28 @@ fn check(cx: &Context, report: &mut Report) {
             report.push(diagnostic(cx, fabric, too_long));
         }
     }
+
+    for (id, _) in cx.fabrics() {
+        report.extend(locked_cables(cx, id));
+    }
+}
+
+/// Only a warning, because these cables are installed and may work.
+fn locked_cables(cx: &Context, id: FabricId) -> Option<Diagnostic> {
+    let mut cables = cx.topology.locked_too_long.iter().filter(|own| link(cx, own).fabric() == id);
+    let (first, fabric) = (cables.next()?, &cx.design.fabrics[id]);
+
+    let message = format!(
+        "the lock file has a {} cable in fabric `{}`, but `{}` reaches only {} at this rate",
+        metres(first.centimetres),
+        fabric.name,
+        first.medium.as_str(),
+        metres(first.reach)
+    );
+    let warning = Diagnostic::warning(RULE.code, message)
+        .at(fabric.at.head, "keeps its installed cables")
+        .help("check the data sheets of the cables that `bom.csv` marks with \"no known part\"");
+    Some(with_link_count(warning, 1 + cables.count()))
 }
 
 fn link<'a>(cx: &Context<'a>, too_long: &TooLong) -> &'a LinkPlan {
