@@ -99,10 +99,30 @@ impl Tree {
         Ok(links)
     }
 
+    /// Git stores a submodule under its name, which stays when the submodule moves.
+    fn submodule_name(&self, path: &str) -> Option<String> {
+        let mut command = Command::new("git");
+        command.env("GIT_DIR", &self.git_dir).args(["config", "--null", "--list", "--blob"]);
+        let settings = super::output_of(command.arg(format!("{}:.gitmodules", self.id))).ok()?;
+
+        let settings = String::from_utf8_lossy(&settings);
+        let end = format!(".path\n{path}");
+        let name = settings
+            .split('\0')
+            .find_map(|entry| entry.strip_prefix("submodule.")?.strip_suffix(&end))?;
+
+        // The name comes from the revision, and must not lead to another repository.
+        let is_inside = Path::new(name)
+            .components()
+            .all(|part| matches!(part, std::path::Component::Normal(_)));
+        is_inside.then(|| name.to_owned())
+    }
+
     /// As in a checkout, a submodule that was never initialized is empty.
     fn write_submodule(&self, path: &str, id: &str, out: &Path) -> Result<Vec<PathBuf>, String> {
         let work_tree = self.work_tree.join(path);
-        let places = [work_tree.join(".git"), self.git_dir.join("modules").join(path)];
+        let name = self.submodule_name(path).unwrap_or_else(|| path.into());
+        let places = [work_tree.join(".git"), self.git_dir.join("modules").join(name)];
         let Some(git_dir) = places.into_iter().find(|place| place.exists()) else {
             return Ok(Vec::new());
         };

@@ -79,3 +79,13 @@ fn no_lock_is_recovered_from_an_edited_bundle() {
     assert!(!passed && out.contains("addresses.csv was changed"), "{out}");
     assert!(!project.path().join("cluster.lock").exists());
 }
+
+#[test]
+fn a_moved_submodule_is_found_by_its_name() {
+    let root = with_values(&format!(
+        "(cd ../other; {COMMIT}); git -c protocol.file.allow=always \
+        submodule -q add --name shared \"$PWD/../other\" site/in"
+    ));
+    let script = "git mv in moved; sed -i.old s,in/values,moved/values, cluster.aic; aic diff";
+    assert_eq!(run(&root.path().join("repository/site"), script), "no difference\n");
+}
