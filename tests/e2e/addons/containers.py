@@ -4,6 +4,7 @@ import base64
 import os
 import re
 import shlex
+import shutil
 import ssl
 import subprocess
 import tempfile
@@ -33,7 +34,32 @@ PROGRAMS = {
     "jetstack/cert-manager-webhook": SUPPLIED / "cert-manager-webhook",
     "jetstack/cert-manager-cainjector": SUPPLIED / "cert-manager-cainjector",
     "jetstack/cert-manager-acmesolver": SUPPLIED / "cert-manager-acmesolver",
+    "jobset/jobset": SUPPLIED / "jobset",
+    "lws/lws": SUPPLIED / "lws",
+    "kueue/kueue": SUPPLIED / "kueue",
+    "trainer/trainer-controller-manager": SUPPLIED / "trainer",
+    "kuberay/operator": SUPPLIED / "kuberay",
+    "mpioperator/mpi-operator": SUPPLIED / "mpi-operator",
+    "volcanosh/vc-scheduler": SUPPLIED / "vc-scheduler",
+    "volcanosh/vc-controller-manager": SUPPLIED / "vc-controller-manager",
+    "volcanosh/vc-webhook-manager": SUPPLIED / "vc-webhook-manager",
+    "kai-scheduler/operator": SUPPLIED / "kai-operator",
+    "kai-scheduler/scheduler": SUPPLIED / "kai-scheduler",
+    "kai-scheduler/podgrouper": SUPPLIED / "kai-podgrouper",
+    "kai-scheduler/binder": SUPPLIED / "kai-binder",
+    "kai-scheduler/admission": SUPPLIED / "kai-admission",
+    "kai-scheduler/queuecontroller": SUPPLIED / "kai-queuecontroller",
+    "kai-scheduler/podgroupcontroller": SUPPLIED / "kai-podgroupcontroller",
+    "kai-scheduler/crd-upgrader": SUPPLIED / "apply-crds.sh",
 }
+# More files of the images whose Helm hooks are shell scripts.
+HOOK_FILES = {
+    "volcanosh/vc-webhook-manager": {"/gen-admission-secret.sh": SUPPLIED / "gen-admission-secret.sh"},
+    "kai-scheduler/crd-upgrader": {"/internal-crds": SUPPLIED / "charts/kai-scheduler/crds"},
+}
+# The Debian tree has no shell, so these images get this machine's tools.
+TOOLS = {path: Path(path) for path in ("/bin", "/usr", "/etc/ssl/openssl.cnf")}
+TOOLS["/tools/kubectl"] = Path(shutil.which("kubectl"))
 SOURCES = {"secret": "Secret", "configMap": "ConfigMap"}
 
 
@@ -93,6 +119,7 @@ def variables(pod, container):
     found = {
         "KUBERNETES_SERVICE_HOST": pod_network.API_SERVER,
         "KUBERNETES_SERVICE_PORT": "6443",
+        "PATH": "/tools:/usr/bin",
         "SSL_CERT_DIR": "/authorities",
     }
     for entry in container.get("env", []):
@@ -106,6 +133,9 @@ def variables(pod, container):
 
 def mount_commands(pod, container):
     mounts = {"/program": PROGRAMS[image(container)], "/etc/hosts": pod_network.HOSTS, "/authorities": AUTHORITIES}
+    if image(container) in HOOK_FILES:
+        mounts |= TOOLS | HOOK_FILES[image(container)]
+
     for mount in container.get("volumeMounts", []):
         source = mounts[mount["mountPath"]] = directory(pod, mount) / mount.get("subPath", "")
         if not source.exists():
@@ -113,12 +143,22 @@ def mount_commands(pod, container):
 
     for target, source in sorted(mounts.items()):
         yield f"mkdir -p root{target}" if source.is_dir() else f"install -D /dev/null root{target}"
-        yield shlex.join(["mount", "--bind", str(source), f"root{target}"])
+        options = "bind" if source.is_relative_to(STATE) else "bind,ro"
+        yield shlex.join(["mount", "-o", options, str(source), f"root{target}"])
+
+
+def entrypoint(container):
+    command = container.get("command", [])
+    if not command or image(container) not in HOOK_FILES:
+        return ["/program", *command[1:]]
+
+    # Volcano's script is written for Alpine's `sh`, and Debian's `sh` cannot parse it.
+    return ["bash", *command] if command[0].endswith(".sh") else command
 
 
 def start(pod, container, log):
     environment = variables(pod, container)
-    words = container.get("command", [])[1:] + container.get("args", [])
+    words = entrypoint(container) + container.get("args", [])
     arguments = [re.sub(r"\$\((\w+)\)", lambda match: environment.get(match[1], match[0]), word) for word in words]
     assignments = [f"{name}={value}" for name, value in environment.items()]
 
@@ -129,7 +169,7 @@ def start(pod, container, log):
         "rm -f root/var/run root/etc/resolv.conf",
         f"hostname {pod['metadata']['name']}",
         *mount_commands(pod, container),
-        shlex.join(["exec", "env", "-i", *assignments, "/usr/sbin/chroot", "root", "/program", *arguments]),
+        shlex.join(["exec", "env", "-i", *assignments, "/usr/sbin/chroot", "root", *arguments]),
     ]
     namespaces = ["nsenter", f"--net=/run/netns/{pod['status']['podIP']}", "unshare", "--mount", "--uts"]
     with log.open("a") as output:

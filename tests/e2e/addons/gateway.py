@@ -2,21 +2,18 @@
 
 import base64
 import contextlib
-import re
 import shutil
 import socketserver
 import ssl
 import threading
 import urllib.request
-from pathlib import Path
 
 import api
 import daemons
+import github
 from containers import SUPPLIED
 from daemons import STATE
 from servers import Handler, serve
-
-from runner import sh
 
 VERSION = "gateway.networking.k8s.io/v1"
 ADDRESS = "10.10.0.200"
@@ -30,21 +27,10 @@ def start():
 
 
 def publish_crds():
-    repository = STATE / "git/kubernetes-sigs/gateway-api"
-    folder = shutil.copytree(SUPPLIED / "crds/gateway-api", repository / "config/crd")
+    repository = "kubernetes-sigs/gateway-api"
+    folder = shutil.copytree(SUPPLIED / "crds/gateway-api", github.REPOSITORIES / repository / "config/crd")
     daemons.write(folder / "kustomization.yaml", f"resources: {[file.name for file in folder.iterdir()]}")
-
-    settings = {
-        "user.name": "Lab",
-        "user.email": "lab@example.com",
-        f"url.{STATE}/git/.insteadOf": "https://github.com/",
-    }
-    for key, value in settings.items():
-        sh("git", "config", "--global", key, value)
-
-    tag = re.search(r"gateway-api//config/crd\?ref=([\w.]+)", Path("build/install/install.sh").read_text())[1]
-    for command in (["init"], ["add", "."], ["commit", "--message=Add the CRDs"], ["tag", tag]):
-        sh("git", *command, cwd=repository)
+    github.publish(repository)
 
 
 def accept():

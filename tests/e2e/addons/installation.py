@@ -24,9 +24,21 @@ from runner import aic, objects
 
 CHARTS = STATE / "charts"
 STACK = "kube-prometheus-stack"
-POD_MONITOR = api.new("monitoring.coreos.com/v1", "PodMonitor", "any", "any")
-# The API group of the bundle's objects that a real chart defines.
-GROUPS = {STACK: "monitoring.coreos.com", "keda": "keda.sh", "cert-manager": "cert-manager.io"}
+MONITORS = [api.new("monitoring.coreos.com/v1", kind, "any", "any") for kind in ("PodMonitor", "ServiceMonitor")]
+# The API groups of the bundle's objects that a real chart defines.
+GROUPS = {
+    STACK: ["monitoring.coreos.com"],
+    "keda": ["keda.sh"],
+    "cert-manager": ["cert-manager.io"],
+    "jobset": ["jobset.x-k8s.io"],
+    "lws": ["leaderworkerset.x-k8s.io"],
+    "kubeflow-trainer": ["trainer.kubeflow.org"],
+    "kuberay-operator": ["ray.io"],
+    "mpi-operator": ["kubeflow.org"],
+    "kueue": ["kueue.x-k8s.io"],
+    "kai-scheduler": ["kai.scheduler", "scheduling.run.ai"],
+    "volcano": ["batch.volcano.sh", "scheduling.volcano.sh", "topology.volcano.sh"],
+}
 # The operator must write its configuration for Debian's programs.
 STACK_VALUES = {
     "prometheus": {"prometheusSpec": {"version": "v2.53.3"}},
@@ -41,8 +53,8 @@ def start(*charts):
     for host in records.hosts(Path("build")):
         nodes.join_host(host)
 
-    real = ("gateway.networking.k8s.io", *(GROUPS[chart] for chart in charts if chart in GROUPS))
-    wanted = [POD_MONITOR, *objects("build/kubernetes")]
+    real = ("gateway.networking.k8s.io", *(group for chart in charts for group in GROUPS.get(chart, [])))
+    wanted = [*MONITORS, *objects("build/kubernetes")]
     control_plane.define_kinds([item for item in wanted if not item["apiVersion"].startswith(real)])
     use_local_charts(charts)
 
@@ -92,10 +104,10 @@ def install():
     run("sh install/install.sh --yes")
 
 
-def install_again():
+def install_again(installer=install):
     """The same bundle installs a second time, and replaces no pod."""
     before = settled_pods()
-    install()
+    installer()
 
     after = settled_pods()
     assert after == before, f"stopped: {before - after}, started: {after - before}"
@@ -122,6 +134,12 @@ def roll_out():
     aic("build")
     for commands, check in blocks:
         run(commands or check)
+
+
+def run_rollout_script():
+    Path("rollout.sh").write_text(aic("rollout", "build", "--script"))
+    aic("build")
+    run("cd .. && sh rollout.sh --yes")
 
 
 def pods(name=None):

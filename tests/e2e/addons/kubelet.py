@@ -10,6 +10,8 @@ import pod_network
 
 # The function that replaces a pod's program, by image.
 stand_ins = {}
+# The images of simulated jobs that never finish.
+endless = set()
 workers = {}
 
 
@@ -20,11 +22,17 @@ class Worker(threading.Thread):
         super().__init__(daemon=True)
         self.pod = pod
         self.deleted = threading.Event()
+        self.restarts = 0
 
     def report(self, phase, is_ready=False):
         now = time.strftime("%FT%TZ", time.gmtime())
         ready = {"type": "Ready", "status": str(is_ready), "lastTransitionTime": now}
         status = {"phase": phase, "podIP": self.pod["status"]["podIP"], "conditions": [ready]}
+
+        state = {"running": {}} if phase == "Running" else {}
+        common = {"imageID": "", "state": state, "ready": is_ready, "restartCount": self.restarts}
+        specs = self.pod["spec"]["containers"]
+        status["containerStatuses"] = [{"name": each["name"], "image": each["image"], **common} for each in specs]
         api.merge(self.pod, {"status": status}, "/status")
 
     def run(self):
@@ -37,7 +45,12 @@ class Worker(threading.Thread):
         self.report("Pending")
         while not self.deleted.is_set():
             if containers.update_volumes(self.pod) and self.initialize():
-                self.execute()
+                if self.execute() and self.pod["spec"]["restartPolicy"] != "Always":
+                    self.report("Succeeded")
+                    return
+                if not self.deleted.is_set():
+                    self.restarts += 1
+                    self.report("Running")
             self.deleted.wait(5)
 
     def simulate(self, image):
@@ -45,7 +58,7 @@ class Worker(threading.Thread):
         if image in stand_ins:
             stand_ins[image](self.pod)
 
-        is_service = self.pod["spec"]["restartPolicy"] == "Always"
+        is_service = self.pod["spec"]["restartPolicy"] == "Always" or image in endless
         self.report("Running" if is_service else "Succeeded", is_service)
 
     def launch(self, container):
@@ -55,7 +68,7 @@ class Worker(threading.Thread):
         return all(self.launch(container).wait() == 0 for container in self.pod["spec"].get("initContainers", []))
 
     def execute(self):
-        """Returns when a container exits or the pod is deleted."""
+        """Waits until a container exits or the pod is deleted. Returns whether all containers have succeeded."""
         specs = self.pod["spec"]["containers"]
         processes = [self.launch(container) for container in specs]
 
@@ -69,8 +82,7 @@ class Worker(threading.Thread):
         for process in processes:
             process.kill()
             process.wait()
-        if not self.deleted.is_set():
-            self.report("Running")
+        return all(process.returncode == 0 for process in processes)
 
 
 def synchronize():

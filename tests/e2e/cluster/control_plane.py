@@ -75,7 +75,8 @@ def define_kinds(objects):
     """Creates CRDs without schemas. The Rust tests validate custom resources against the upstream schemas."""
     served, definitions = kubectl("api-versions").split(), {}
     for item in (item for item in objects if item["apiVersion"] not in served):
-        (group, version), plural = item["apiVersion"].split("/"), item["kind"].lower() + "s"
+        group, version = item["apiVersion"].split("/")
+        plural = f"{item['kind'].lower()}s".replace("policys", "policies")
         schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
         spec = {
             "group": group,
