@@ -1,10 +1,12 @@
 """Moves a gateway from its own CA to an ACME server, with cert-manager and Pebble."""
 
+import base64
 import json
 import os
 import re
 import shutil
 
+import api
 import certificates
 import containers
 import daemons
@@ -67,6 +69,14 @@ def serves_certificate_of(authority):
     assert is_trusted, sh("kubectl", "get", "certificates,certificaterequests,challenges", "-A", "-o", "wide")
 
 
+def stored_issuer():
+    """Reads the Secret, because a gateway loads a new certificate with a delay."""
+    (certificate,) = api.items("cert-manager.io/v1", "Certificate")
+    path = api.path("v1", "Secret", certificate["metadata"]["namespace"], certificate["spec"]["secretName"])
+    chain = base64.b64decode(api.call("GET", path)["data"]["tls.crt"]).decode()
+    return sh("openssl", "x509", "-noout", "-issuer", stdin=chain).strip()
+
+
 def from_own_ca():
     designs.build(DESIGN)
     pod_network.records.update({HOST: gateway.ADDRESS, PEBBLE: pod_network.LAB})
@@ -80,7 +90,8 @@ def from_own_ca():
     installation.install_again()
 
     designs.edit(OWN_CA, ACME)
-    installation.roll_out()
+    installation.run_rollout_script()
+    assert "Pebble" in stored_issuer(), f"the script has ended, but the certificate still has {stored_issuer()}"
     serves_certificate_of(root)
 
     assert eventually(lambda: not any("solver" in name for name, _ in installation.pods()))

@@ -6,6 +6,7 @@ import re
 import time
 from pathlib import Path
 
+import api
 import daemons
 import designs
 import gpu_operator
@@ -16,6 +17,7 @@ import yaml
 from daemons import STATE, eventually
 from servers import Exporter, Receiver
 
+from cluster import control_plane
 from runner import aic, build, sh
 from workloads import alerts
 
@@ -25,14 +27,6 @@ QUEUE = "queue team { gpus = 4 }"
 # The chart's alerts report a missing target of these jobs.
 CONTROL_PLANE = [("up", {"job": job}, 1) for job in ("apiserver", "kube-scheduler", "kube-controller-manager")]
 WAITING_JOB = ("kueue_pending_workloads", {"cluster_queue": "team", "status": "active"}, 1)
-FAILING_CEPH = [
-    ("ceph_health_status", {"instance": "a"}, 1),
-    ("ceph_health_status", {"instance": "b"}, 2),
-    ("ceph_osd_up", {"ceph_daemon": "osd.0"}, 0),
-    ("ceph_mon_quorum_status", {"ceph_daemon": "mon.a"}, 0),
-    ("ceph_pg_total", {"pool_id": 1}, 32),
-    ("ceph_pg_active", {"pool_id": 1}, 30),
-]
 
 
 def xid(code, gpu=3):
@@ -132,6 +126,27 @@ def installed():
     check_gpu_message(receiver)
 
 
+def provision_volumes():
+    if api.items("storage.k8s.io/v1", "StorageClass"):
+        control_plane.provision_volumes()
+
+
+def installed_with_volume():
+    """install.sh applies the StorageClass after the chart, so Helm must not wait for Prometheus's pod."""
+    designs.write("storage disk : local_path")
+    designs.edit("node[2]", "node[1]")
+    aic("build")
+    installation.start(installation.STACK)
+    daemons.repeat(provision_volumes)
+
+    installation.install()
+    assert eventually(lambda: installation.pods("prometheus"))
+
+    (claim,) = api.items("v1", "PersistentVolumeClaim")
+    assert claim["metadata"]["name"].startswith("prometheus-") and claim["status"]["phase"] == "Bound", claim
+    installation.install_again()
+
+
 def check_gpu_message(receiver):
     message = slack_message(receiver, "[FIRING:1] GpusGpuXidReset")
     for part in ("GPU 3 reports Xid 79.", "hostname=node-1", "Runbook: Drain the node"):
@@ -174,7 +189,7 @@ def every_alert():
     for name in ("GpusGpusMissing", "CephHealthUnknown"):
         slack_message(receiver, name)
 
-    exporter.series = failing() + FAILING_CEPH
+    exporter.series = failing()
     for name in sorted(names):
         message = slack_message(receiver, f"] {name}")
         assert re.search(rf"^\*{name}\* \(\w+\): \w", message, re.MULTILINE) and "\nRunbook: " in message, message
@@ -247,6 +262,7 @@ def static_targets():
 TESTS = {
     "slack": gpu_failure,
     "installed": installed,
+    "installed-volume": installed_with_volume,
     "info": info_alerts,
     "every": every_alert,
     "group-name": group_name,

@@ -14,6 +14,8 @@ from installation import STACK, pods
 from replicas import HPA
 from servers import Exporter
 
+from runner import sh
+
 RUNNING, WAITING = "vllm:num_requests_running", "vllm:num_requests_waiting"
 PENDING = "nv_inference_pending_request_count"
 # The load of one pod. Every target is 10.
@@ -185,8 +187,67 @@ def grow_to(count):
     return pods("llm")
 
 
+def run_state_metrics(pod):
+    """Stands in for kube-state-metrics, with only the desired replicas of the server `plain`."""
+
+    def desired():
+        found = api.call("GET", api.path("apps/v1", "Deployment", "plain", "plain"), codes=(200, 404))
+        return found["spec"]["replicas"] if "spec" in found else "NaN"
+
+    labels = {"namespace": "plain", "deployment": "plain"}
+    Exporter([("kube_deployment_spec_replicas", labels, desired)], pod["status"]["podIP"], 8080)
+
+
+def keda_state():
+    """The number of pods, and the conditions of the only ScaledObject."""
+    (item,) = api.items("keda.sh/v1alpha1", "ScaledObject")
+    conditions = {kind for kind in ("Ready", "Active") if api.condition(item, kind).get("status") == "True"}
+    return len(pods("plain")), conditions
+
+
+def stays(observe, expected):
+    reaches(observe, expected)
+    assert not eventually(lambda: observe() != expected, 45), f"{expected} has become {observe()}"
+
+
+def wake_server():
+    """Only pods report load, so KEDA must pause until Prometheus has scraped the first pod."""
+    annotate = ("kubectl", "annotate", "scaledobject", "plain", "--namespace=plain")
+    scrapes = []
+    set_load("plain", {RUNNING: lambda: scrapes.append(True) or IDLE})
+
+    sh(*annotate, "autoscaling.keda.sh/paused-replicas=1")
+    assert eventually(lambda: len(scrapes) > 1, 400), "Prometheus does not scrape the pod"
+    sh(*annotate, "autoscaling.keda.sh/paused-replicas-")
+
+
+def scale_to_zero():
+    """With `min = 0`, a missing metric is a failure only while the server has pods."""
+    autoscale = "autoscale { min = 0, max = 2, target = 10, metric = requests }"
+    designs.build(
+        '@allow(AIC1013, "the test starts the first pod")',
+        f"workload plain : inference {{ {IMAGE}, {SIZE}, {HTTP}, {autoscale} }}",
+        'patch fast { target = "ScaledObject/*", merge { spec { cooldownPeriod = 10, pollingInterval = 5 } } }',
+        settings="autoscaling { controller = keda }",
+    )
+    kubelet.stand_ins["kube-state-metrics/kube-state-metrics"] = run_state_metrics
+    start("keda")
+
+    wake_server()
+    reaches(keda_state, (1, {"Ready", "Active"}))
+
+    set_load("plain", {})
+    stays(keda_state, (1, set()))
+
+    set_load("plain", {RUNNING: 0})
+    reaches(lambda: pods("plain"), set())
+    installation.install_again()
+    stays(keda_state, (0, {"Ready"}))
+
+
 TESTS = {
     "hpa": functools.partial(up_and_down, "hpa"),
     "keda": functools.partial(up_and_down, "keda"),
+    "to-zero": scale_to_zero,
     "to-keda": change_controller,
 }

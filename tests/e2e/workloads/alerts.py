@@ -60,13 +60,24 @@ def series(plan, design, hostname, devices):
     yield "kube_lease_renew_time", {"lease": "aic-certificates-a"}, 40 * 86400, 20 * 86400
     yield "ceph_cluster_total_used_bytes", {}, 10, 99
     yield "ceph_cluster_total_bytes", {}, 100, 100
+    yield "ceph_health_status", {"instance": "a"}, 0, 1
+    yield "ceph_health_status", {"instance": "b"}, 0, 2
+    yield "ceph_osd_up", {"ceph_daemon": "osd.0"}, 1, 0
+    yield "ceph_mon_quorum_status", {"ceph_daemon": "mon.a"}, 1, 0
+    yield "ceph_pg_total", {"pool_id": 1}, 32, 32
+    yield "ceph_pg_active", {"pool_id": 1}, 32, 30
     for member in (design["control_plane"] or {}).get("etcd_hosts", []):
         yield "up", {"job": "kube-etcd", "instance": member}, 1, 0
     for limit, slow in (("0.008", "0+0"), ("0.064", "0+9"), ("+Inf", "0+9")):
         yield "etcd_disk_wal_fsync_duration_seconds_bucket", {"instance": "a", "le": limit}, "0+9", slow
 
 
-def pool_without_nodes(rule):
+def reports_absence(rule):
+    is_fixed_pool = re.search("(?<!Node)GpusMissing", rule["alert"]) and "count(" not in rule["expr"]
+    return is_fixed_pool or rule["alert"] == "CephHealthUnknown"
+
+
+def without_series(rule):
     query = f'group(ALERTS{{alertname="{rule["alert"]}", alertstate="firing"}})'
     return {"promql_expr_test": [{"expr": query, "eval_time": "1h", "exp_samples": [{"labels": "{}", "value": 1}]}]}
 
@@ -120,6 +131,9 @@ def test(example):
     }
     # These alerts wait while a node has its own.
     names -= {name.replace("NodeGpus", "Gpus") for name in names if "NodeGpus" in name}
+    # A failing Ceph still reports its health.
+    names.discard("CephHealthUnknown")
+
     for failing, hostname in ((False, "hostname"), (True, "hostname"), (True, "Hostname")):
         inputs = []
         for metric, labels, *values in series(plan, design, hostname, devices):
@@ -135,11 +149,7 @@ def test(example):
     tests += [located(rule, plan) for rule in rules if rule["alert"].endswith("PortDown") and "mlx5_0" in rule["expr"]][
         :1
     ]
-    tests += [
-        pool_without_nodes(rule)
-        for rule in rules
-        if re.search("(?<!Node)GpusMissing", rule["alert"]) and "count(" not in rule["expr"]
-    ]
+    tests += [without_series(rule) for rule in rules if reports_absence(rule)]
     Path("test.yaml").write_text(
         json.dumps({"rule_files": ["rules.yaml"], "evaluation_interval": "30m", "tests": tests})
     )
