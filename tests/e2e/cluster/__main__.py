@@ -16,7 +16,7 @@ import ready_devices
 from control_plane import create, items, kubectl, new
 
 from namespaces import wait
-from runner import EXAMPLES, aic, build, examples, load, main, objects, sh
+from runner import EXAMPLES, aic, build, examples, load, main, sh
 
 ORDER = [
     "namespaces",
@@ -31,10 +31,14 @@ ORDER = [
     "gateways",
     "workloads",
 ]
+# The control plane is 1.34, in which MutatingAdmissionPolicy is still in beta.
+BETA_POLICIES = (
+    "--feature-gates=MutatingAdmissionPolicy=true --runtime-config=admissionregistration.k8s.io/v1beta1=true"
+)
 
 
 def start(example=None):
-    control_plane.start()
+    control_plane.start(BETA_POLICIES)
     control_plane.join_nodes(example)
     os.mkdir("/var/tmp/bin")
     os.symlink(shutil.which("original-awk"), "/var/tmp/bin/awk")
@@ -93,6 +97,16 @@ def check_access(queue):
         assert kubectl(f"auth can-i {user} {request}", codes=(0, 1)).strip() == answer, request
 
 
+def apply(directory):
+    rendered = kubectl(f"kustomize {directory}")
+    # A GitOps bundle keeps empty directories, so that the controller deletes their former objects.
+    if not rendered:
+        return
+
+    rendered = rendered.replace("v1\nkind: MutatingAdmissionPolicy", "v1beta1\nkind: MutatingAdmissionPolicy")
+    kubectl("apply --server-side -f -", stdin=rendered)
+
+
 def test_bundle(example, edits=()):
     build(example, edits)
     if scripts := list(Path("build").rglob("*.sh")):
@@ -112,7 +126,7 @@ def test_bundle(example, edits=()):
         sh("build/kubernetes/nodes/apply.sh")
     create_addon_pods()
     for path in directories:
-        kubectl(f"apply --server-side -k {path}")
+        apply(path)
     assert wait(lambda: not unscheduled(), 90), unscheduled()[:3]
     for queue in json.loads(Path("build/plan.json").read_text())["queues"][:1]:
         check_access(queue)
@@ -168,11 +182,12 @@ def test_argo_waves():
         (item["kind"], item["metadata"]["name"]): item["metadata"]["annotations"]
         for item in load(kubectl("kustomize build/install/argocd"))
     }
-    storage = next(item for item in objects("build/kubernetes/storage") if item["kind"] == "StorageClass")
-    steps = [("Namespace", "mlflow"), ("StorageClass", storage["metadata"]["name"]), ("Application", "mlflow")]
+    steps = [("Application", name) for name in ("aic-namespaces", "aic-storage", "mlflow")]
     waves = [int(rendered[step]["argocd.argoproj.io/sync-wave"]) for step in steps]
     assert waves == sorted(set(waves))
-    assert "Prune=false" in rendered[steps[0]]["argocd.argoproj.io/sync-options"]
+
+    namespace = load(Path("build/kubernetes/namespaces/mlflow.yaml").read_text())[0]
+    assert "Prune=false" in namespace["metadata"]["annotations"]["argocd.argoproj.io/sync-options"]
 
 
 main(
