@@ -26,7 +26,7 @@ GATEWAY_API = "/apis/gateway.networking.k8s.io/v1"
 # Real Helm installs an empty chart under the name of each release, after the CRDs of the bundle.
 HELM = """#!/bin/sh
 echo "$*" >>{run}/helm.log
-[ "$1" = upgrade ] || exec {helm} "$@"
+[ "$1 $2" = "upgrade --install" ] || exec {helm} "$@"
 name=$3
 while [ "$1" != --namespace ]; do shift; done
 kubectl get crd stand-ins.lab.test >/dev/null 2>&1 || kubectl apply --server-side -k {run}/crds/config/crd || exit
