@@ -100,7 +100,11 @@ def test_ray():
     port = policy["spec"]["ingress"][0]["ports"][0]["port"]
     connect(["head", "worker", "operator"])
     ray = "ray start --block --num-cpus=1 --num-gpus=1 --disable-usage-stats"
-    processes = [start("head", head, f"{ray} --head --dashboard-host=0.0.0.0 --node-ip-address=10.244.0.2".split())]
+
+    # On a busy machine, the dashboard needs more than Ray's limit of 30 seconds.
+    timeout = {"RAY_DASHBOARD_SUBPROCESS_MODULE_WAIT_READY_TIMEOUT": "120"}
+    command = f"{ray} --head --dashboard-host=0.0.0.0 --node-ip-address=10.244.0.2"
+    processes = [start("head", head, command.split(), timeout)]
     wait_for_port("head", port, processes[0])
     processes.append(start("worker", worker, f"{ray} --address=head:6379 --node-ip-address=10.244.0.3".split()))
     wait_for_port("worker", 52365, processes[1])
