@@ -53,9 +53,14 @@ def edit(edits):
 def roll_out(edits):
     edit(edits)
 
-    evacuation = None
+    evacuation = drain = None
     for line in lab.plan():
         lab.follow(line)
+
+        # Manual work on a drained host switches it off and on.
+        if drain and line.startswith("# By hand"):
+            machines.reboot(drain[1])
+        drain = re.search(r"operate\.sh drain (\S+)$", line)
 
         evacuation = re.search(r"ceph-evacuate-disks (\S+) (\S+)$", line) or evacuation
         if evacuation and line.startswith("# By hand"):
@@ -100,7 +105,8 @@ def record_mounts():
 
 
 def second_apply():
-    lab.install_again()
+    """Rook can need minutes to reach the OSDs, and no pod changes until then."""
+    lab.install_again(await_operator=lambda: lab.run("sh install/operate.sh ceph-clean"))
 
 
 def added_disk():
@@ -172,8 +178,9 @@ def sequence():
     record_mounts()
 
     for change in (second_apply, added_disk, second_pool, third_rack, failure_domain, moved_host, removed_disk):
-        change()
-        check_layout()
-        guest.visit(volumes, change.__name__)
+        with rook.state_on_failure():
+            change()
+            check_layout()
+            guest.visit(volumes, change.__name__)
 
     lose_rack(volumes)

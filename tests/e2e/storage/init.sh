@@ -2,6 +2,7 @@
 # The guest's first process. /tasks calls the functions below, and the end of this script stops the guest.
 set -eu
 /usr/bin/busybox --install -s /bin
+trap 'dmesg | tail -n 30' EXIT
 mount -t proc proc /proc
 mount -t sysfs sys /sys
 mount -t devtmpfs dev /dev

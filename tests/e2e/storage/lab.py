@@ -70,11 +70,13 @@ def run(command):
     print(f"{time.monotonic() - began:4.0f} s  {command}", flush=True)
 
 
-def install_again(options=""):
+def install_again(options="", await_operator=lambda: None):
     """The lab's kubelet reports no restart counts, so the process IDs are compared too."""
+    await_operator()
     with restarts.forbidden():
         before = kubelet.process_ids()
         run(f"sh install/install.sh --yes {options}")
+        await_operator()
 
     restarted = before.items() - kubelet.process_ids().items()
     assert not restarted, restarted

@@ -3,6 +3,7 @@
 import os
 import shutil
 import stat
+import uuid
 from pathlib import Path
 
 import bundle
@@ -79,6 +80,7 @@ def register(host):
     status = {key: host[key] for key in ("capacity", "allocatable")}
     status["addresses"] = [{"type": "InternalIP", "address": host["address"]}]
     status["conditions"] = [{"type": "Ready", "status": "True"}]
+    status["nodeInfo"] = {"bootID": str(uuid.uuid4())}
 
     node = api.new("v1", "Node", host["name"], spec={"taints": host["taints"]}, status=status)
     node["metadata"]["labels"] = {
@@ -98,6 +100,11 @@ def provision(host):
     run_disk_step(host)
     if is_new:
         register(host)
+
+
+def reboot(name):
+    """The drain has already stopped the host's daemons, so only its boot ID changes."""
+    api.merge(api.new("v1", "Node", name), {"status": {"nodeInfo": {"bootID": str(uuid.uuid4())}}}, "/status")
 
 
 def switch_off(name):

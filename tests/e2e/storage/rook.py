@@ -1,7 +1,10 @@
 """Reads the state of Rook and Ceph."""
 
+import contextlib
 import json
 import os
+
+import kubelet
 
 from cluster import charts
 from controllers import api
@@ -38,6 +41,19 @@ def ceph(command, output="json"):
     options = [f"--conf=/var/lib/rook/{NAMESPACE}/{NAMESPACE}.config", f"--format={output}"]
     text = sh("kubectl", "-n", NAMESPACE, "exec", "deploy/rook-ceph-operator", "--", "ceph", *command.split(), *options)
     return json.loads(text) if output == "json" else text.strip()
+
+
+@contextlib.contextmanager
+def state_on_failure():
+    """The operator's log disappears with the lab."""
+    try:
+        yield
+    except AssertionError:
+        for log in kubelet.STATE.glob("rook-ceph-operator-*.log"):
+            print(*log.read_text().splitlines()[-60:], sep="\n")
+        for cluster in api.items("ceph.rook.io/v1", "CephCluster"):
+            print(f"generation {cluster['metadata']['generation']}: {cluster.get('status')}", flush=True)
+        raise
 
 
 def is_ready():
