@@ -110,6 +110,12 @@ def cases():
         record("cases", rows)
 
 
+def folder_of(workload):
+    """The roles of a model server share one folder, with one file per role."""
+    folders = Path("build/kubernetes/workloads")
+    return workload if (folders / workload).exists() else next(folders.glob(f"*/{workload}.yaml")).parent.name
+
+
 def bundled_examples():
     def test(name):
         text = (EXAMPLES / name / "cluster.aic").read_text()
@@ -123,7 +129,10 @@ def bundled_examples():
             print(f"  {name} has no workload in a Kueue queue")
             return
         lab.install(name)
-        started = lab.submit(*(workload["name"] for workload in queued))
+        lab.submit(*dict.fromkeys(folder_of(workload["name"]) for workload in queued))
+        lab.scale_to_minimum()
+
+        started = lab.settle()
         expected = sum(pods["count"] for workload in queued for pods in workload["pods"])
         assert started.total() == expected > 0, (started, expected)
 

@@ -181,6 +181,18 @@ def apply(directory):
             api.apply(item)
 
 
+def scale_to_minimum():
+    """Stands in for the autoscalers. Without them, an autoscaled server keeps one replica."""
+    for item in objects("workloads"):
+        spec = item.get("spec", {})
+        target = spec.get("scaleTargetRef")
+        if not target:
+            continue
+
+        server = api.new(target["apiVersion"], target["kind"], target["name"], item["metadata"]["namespace"])
+        api.merge(server, {"spec": {"replicas": spec.get("minReplicas", spec.get("minReplicaCount"))}}, "/scale")
+
+
 def install(example=None):
     """Installs the bundle in `build`, except for its workloads."""
     reset()
