@@ -16,7 +16,7 @@ import yaml
 from charts import compact_crd
 from programs import STATE, SUPPLIED
 
-from runner import load, sh
+from runner import objects, sh
 
 HOST = "git.example.com"
 URL = f"https://{HOST}/cluster.git"
@@ -94,7 +94,7 @@ def publish_gateway_api(tag):
     checkout = STATE / "gateway-api"
     folder = checkout / "config/crd"
     folder.mkdir(parents=True)
-    crds = [crd for file in (SUPPLIED / "crds/gateway-api").glob("*.yaml") for crd in load(file.read_text())]
+    crds = [item for item in objects(SUPPLIED / "crds/gateway-api") if item["kind"] == "CustomResourceDefinition"]
     (folder / "crds.yaml").write_text(yaml.dump_all(map(compact_crd, crds), Dumper=yaml.CSafeDumper))
     (folder / "kustomization.yaml").write_text("resources: [crds.yaml]\n")
 

@@ -45,7 +45,8 @@ def install_generation_4(delivery):
 
 def migrate(delivery):
     """Generation 5 also changes the pod template of `web`, as the review says. No other pod may restart."""
-    pods = user.running_pods() - user.running_pods("web")
+    replaced = user.running_pods("web")
+    pods = user.running_pods() - replaced
     aic("lock", "--defaults")
     rollout = aic("rollout", "build")
     assert "Deployment web/web" in rollout
@@ -56,6 +57,7 @@ def migrate(delivery):
         sh(*command.split(), git_server.URL, cwd="build")
     delivery.push("Migrate to generation 5")
     delivery.settle()
+    eventually(lambda: replaced & user.running_pods() and "the old pod of web is still running")
     assert pods <= user.running_pods(), "the migration restarted a pod"
 
 
