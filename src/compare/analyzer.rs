@@ -774,6 +774,13 @@ fn is_inert(field: &Field) -> bool {
                 || key.ends_with("/description")
                 || is_protection && field.old.is_none()
         }
+        // Rook has already added its finalizer to a deployed object.
+        _ if field.path.starts_with("metadata.finalizers") && field.old.is_none() => {
+            let names = field.new.as_ref().and_then(Value::as_array);
+            let is_rooks =
+                |name: &Value| name.as_str().is_some_and(|name| name.ends_with(".ceph.rook.io"));
+            names.is_some_and(|names| names.iter().all(is_rooks))
+        }
         // A new name is assessed as the removal of the old object.
         [Step::Key(metadata), Step::Key(key)] if metadata == "metadata" => {
             key == "name" || key == "namespace"

@@ -39,6 +39,16 @@ pub fn protect(document: &mut Document) {
     }
 }
 
+/// Rook rewrites the spec of an object when it adds its finalizer. The next apply would revert
+/// that, and restart the OSDs. Source: rook, pkg/operator/ceph/controller/finalizer.go.
+fn add_rook_finalizer(document: &mut Document) {
+    let kind = document.value["kind"].as_str().unwrap_or_default();
+    if ["CephCluster", "CephFilesystem", "CephBlockPool", "CephObjectStore"].contains(&kind) {
+        let finalizer = format!("{}.ceph.rook.io", kind.to_lowercase());
+        document.value["metadata"]["finalizers"] = serde_json::json!([finalizer]);
+    }
+}
+
 /// Exempts every generated object that contains data.
 pub(super) fn protect_data(artifacts: &mut Artifacts) {
     for content in artifacts.files.values_mut() {
@@ -49,5 +59,6 @@ pub(super) fn protect_data(artifacts: &mut Artifacts) {
                 document.value["kind"].as_str().is_some_and(|kind| KINDS.contains(&kind))
             })
             .for_each(protect);
+        documents.iter_mut().for_each(add_rook_finalizer);
     }
 }

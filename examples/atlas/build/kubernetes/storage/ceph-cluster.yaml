@@ -9,6 +9,8 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
   labels:
     app.kubernetes.io/managed-by: aic
+  finalizers:
+  - cephcluster.ceph.rook.io
 spec:
   cephVersion:
     image: quay.io/ceph/ceph:v20.2.4

@@ -9,6 +9,8 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
   labels:
     app.kubernetes.io/managed-by: aic
+  finalizers:
+  - cephobjectstore.ceph.rook.io
 spec:
   metadataPool:
     failureDomain: host
