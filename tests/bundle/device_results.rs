@@ -16,14 +16,6 @@ pub fn digest(text: &str) -> String {
     format!("{:x}", hash.finalize())
 }
 
-/// The lab ran this variable only for the designs with `login`. Designs with a queue have gained it
-/// since. It configures the container runtime, which advertises no resource and no label.
-fn without_toolkit_variable(text: &str) -> String {
-    const VARIABLE: &str = "    - name: \
-        ACCEPT_NVIDIA_VISIBLE_DEVICES_ENVVAR_WHEN_UNPRIVILEGED\n      value: \"false\"\n";
-    text.replace(&format!("    env:\n{VARIABLE}"), "").replace(VARIABLE, "")
-}
-
 fn with_keys(object: &Value, is_wanted: fn(&str) -> bool) -> Value {
     let mut entries = object.as_object().unwrap().clone();
     entries.retain(|key, _| is_wanted(key));
@@ -51,10 +43,7 @@ fn the_plan_equals_what_the_real_programs_advertise() {
 
         let read = |path: &str| std::fs::read_to_string(out.path().join(path)).unwrap();
         for (path, recorded) in result["inputs"].as_object().unwrap() {
-            let text = read(path);
-            let is_current =
-                *recorded == digest(&text) || *recorded == digest(&without_toolkit_variable(&text));
-            assert!(is_current, "{design}: the record of {path} is stale");
+            assert!(*recorded == digest(&read(path)), "{design}: the record of {path} is stale");
         }
 
         let plan: Value = serde_json::from_str(&read("plan.json")).unwrap();

@@ -9,10 +9,7 @@ use regex::Regex;
 use crate::common::{aic, assert_file, checked};
 
 fn assert_current(name: &str, title: &str, body: &str) {
-    assert_file(
-        &format!("docs/{name}.md"),
-        &format!("# {title}\n\nThis page is generated. {body}"),
-    );
+    assert_file(format!("docs/{name}.md"), &format!("# {title}\n\nThis page is generated. {body}"));
 }
 
 fn table(header: &str, rows: impl IntoIterator<Item = Vec<String>>) -> String {

@@ -110,7 +110,7 @@ fn diff_fails_on_rebuild_unless_allowed() {
 #[test]
 fn diff_counts_new_warnings() {
     let project = Project::new();
-    project.edit("\ncluster ", "\nlet spare = 1\ncluster ");
+    project.edit("queue everyone", "let spare = 1\nqueue everyone");
     let (code, _, errors) = aic(&project.lab(), &["diff"]);
     assert!(code == 0 && errors.contains("cluster.aic has 1 new warning;"), "{errors}");
     project.commit("two");
