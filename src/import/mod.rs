@@ -78,6 +78,14 @@ fn input_error(observed: &Observed) -> Option<(Span, String)> {
         return Some(error.clone());
     }
 
+    for fact in &observed.facts {
+        if let crate::evidence::facts::Value::NumaNodes(lists) = &fact.value
+            && let Some(list) = lists.iter().find(|list| !is_cpu_list(list))
+        {
+            return Some((fact.at, format!("`{list}` is not a list of CPUs, such as `0-3,8`")));
+        }
+    }
+
     let required = ["metadata.name", "status.capacity.cpu", "status.capacity.memory"];
     for node in observed.of_kind("Node") {
         if !required.iter().all(|path| node.has(path)) {
@@ -94,6 +102,14 @@ fn input_error(observed: &Observed) -> Option<(Span, String)> {
         }
     }
     None
+}
+
+/// The list of a NUMA node without CPUs is empty.
+fn is_cpu_list(text: &str) -> bool {
+    text.split_terminator(',').all(|range| {
+        let (first, last) = range.split_once('-').unwrap_or((range, range));
+        matches!([first, last].map(str::parse::<u16>), [Ok(first), Ok(last)] if first <= last)
+    })
 }
 
 fn references(names: &[String]) -> String {

@@ -180,6 +180,10 @@ fn bad_input_writes_nothing_and_nothing_is_overwritten() {
         (&dump.replace("527000000Ki", "lots"), "`memory` is not a quantity"),
         ("Dear team,\nhello", "no hosts"),
         (&list([]), "no hosts"),
+        (
+            "Architecture: x86_64\nCPU(s): 12\nNUMA node(s): 1\nNUMA node0 CPU(s): 9-2,x\n",
+            "not a list of CPUs",
+        ),
     ] {
         let dir = directory(&[("input", text)]);
         let (code, _, errors) = aic(dir.path(), &["import", "input", "-o", "new"]);
