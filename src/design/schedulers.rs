@@ -184,6 +184,22 @@ impl Design {
         }
     }
 
+    /// Whether a queued object keeps the number of pods with which it was created. Kueue makes one
+    /// Workload for all pods of a StatefulSet, and leaves further pods gated.
+    ///
+    /// Source: kubernetes-sigs/kueue v0.19, pkg/controller/jobs/statefulset.
+    pub(crate) fn has_fixed_size(&self, controller: Controller) -> bool {
+        self.cluster.scheduler == Scheduler::Kueue && controller == Controller::StatefulSet
+    }
+
+    /// Whether a workload or role never gets a second replica. An autoscaled object is created
+    /// without `replicas`, which means one.
+    pub(crate) fn stays_at_one_replica(&self, part: &Workload) -> bool {
+        part.queue.is_some()
+            && !part.autoscale().is_empty()
+            && Controller::of(self, part).is_some_and(|kind| self.has_fixed_size(kind))
+    }
+
     /// Whether the scheduler can delete the workload's pods to make room for other pods.
     pub(crate) fn can_be_evicted(&self, workload: &Workload) -> bool {
         let Some(queue) = workload.queue.and_then(|queue| self.queues.get(queue)) else {

@@ -47,6 +47,13 @@ fn seeded_designs_start_the_pods_that_kueue_started() {
     }
 }
 
+/// `.ci/e2e controllers cases` checks that Kueue starts no more pods than these.
+#[test]
+fn an_autoscaled_stateful_set_gets_one_pod() {
+    let c = compile(&case("autoscaled-stateful-set"));
+    assert_eq!(started(&c), json!({ "d": 3, "f": 2, "s": 1 }));
+}
+
 #[test]
 fn cases_have_the_verdicts_of_kueue() {
     let rows = records("cases");

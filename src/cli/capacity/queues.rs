@@ -43,7 +43,7 @@ fn summaries<'a>(design: &'a Design, nodes: &'a Nodes) -> impl Iterator<Item = S
         let (rows, requests) = (rows(nodes, id), std::mem::take(&mut requests[id]));
         let awaited = requests.iter().find_map(|request| match request.obstacle.as_ref()? {
             Obstacle::Jobs(short) | Obstacle::Quota(short) => Some(short.resource.as_str()),
-            Obstacle::Nodes => None,
+            Obstacle::Nodes | Obstacle::FixedSize => None,
         });
         let rank = |row: &Row| (row.load(), nodes.admission.quotas.counts_gpus(row.resource));
         let fullest = rows.iter().reduce(|a, b| if rank(b) > rank(a) { b } else { a });

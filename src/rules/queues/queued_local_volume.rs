@@ -23,10 +23,6 @@ fn check(cx: &Context, report: &mut Report) {
         let mut volumes = workload.mounts.iter().map(|mount| &cx.design.volumes[mount.volume]);
         let local = volumes
             .find(|volume| volume.per_host && cx.design.storages[volume.storage].is_of_one_host());
-        let is_autoscaled =
-            workload.parts().iter().zip(cx.nodes.pods[id].iter()).any(|(part, shape)| {
-                shape.controller == Controller::StatefulSet && !part.autoscale().is_empty()
-            });
         let Some(volume) = local.filter(|_| cx.nodes.pods[id].iter().any(is_pinned)) else {
             continue;
         };
@@ -34,16 +30,8 @@ fn check(cx: &Context, report: &mut Report) {
             "Kueue can assign workload `{}` to a node that does not have volume `{}`",
             workload.name, volume.name
         );
-
-        let mut diagnostic = RULE.diagnostic(message);
-        if is_autoscaled {
-            diagnostic = diagnostic.at(
-                workload.at.field("autoscale"),
-                "Kueue never admits more than one pod of this StatefulSet",
-            );
-        }
         report.push(
-            diagnostic
+            RULE.diagnostic(message)
                 .at(workload.at.field("queue"), "Kueue chooses the node")
                 .at(volume.at.field("storage"), "stays on the node that first used it")
                 .why(

@@ -19,6 +19,13 @@ pub static RULE: Rule = Rule {
     ..rule!("autoscale-bounds")
 };
 
+/// The default `maxReplicaCount` of a ScaledObject. A HorizontalPodAutoscaler has no default.
+///
+/// Source: kedacore/keda, `defaultHPAMaxReplicas` in apis/keda/v1alpha1/scaledobject_types.go.
+const KEDA_MAX_REPLICAS: i64 = 100;
+
+const FIXED_SIZE: &str = "Kueue does not scale a StatefulSet, so added pods stay gated";
+
 fn check(cx: &Context, report: &mut Report) {
     report.extend(
         cx.of_kind(&[kinds::HORIZONTAL_POD_AUTOSCALER, kinds::SCALED_OBJECT])
@@ -52,10 +59,33 @@ impl Bounds<'_> {
                 let parts = self.workload.parts().into_iter().zip(shapes);
                 report_all(
                     report,
-                    parts.map(|(part, shape)| self.too_high(cx, &part, shape, pool)),
+                    parts.map(|(part, shape)| {
+                        self.fixed_size(cx, &part).or_else(|| self.too_high(cx, &part, shape, pool))
+                    }),
                 );
             }
         }
+    }
+
+    /// Reports the first `autoscale` block of a part that its queue cannot scale.
+    fn fixed_size(&self, cx: &Context, part: &Workload) -> Option<Diagnostic> {
+        let is_first = part.autoscale().first() == Some(self.scale);
+        if !is_first || self.scale.max < 2 || !cx.design.stays_at_one_replica(part) {
+            return None;
+        }
+
+        let message = format!(
+            "workload `{}` scales up to {} replicas, but Kueue starts at most one pod",
+            part.name,
+            grouped(self.scale.max.into())
+        );
+        let mount = self.workload.mount_span(|volume| cx.design.volumes[volume].per_host);
+        Some(
+            RULE.diagnostic_since("0.6.0", self.field("max"), message)
+                .at(mount, "a `per_host` volume makes the workload a StatefulSet")
+                .why(FIXED_SIZE)
+                .help("remove `autoscale`, use a shared volume, or replace `queue` with `pool`"),
+        )
     }
 
     /// Validates `max` against the pool's capacity. Another rule reports pods that fit on no node.
@@ -162,7 +192,12 @@ impl Bounds<'_> {
 /// Checks an autoscaler in a user manifest.
 fn check_manifest(cx: &Context, scaler: &Object) -> Option<Diagnostic> {
     let spec = scaler.root.get_path("spec")?;
-    let scaled = pods_of(cx, scale_target(cx, scaler, spec)?)?;
+    let target = scale_target(cx, scaler, spec)?;
+    if let Some(diagnostic) = check_queued_target(cx, scaler, spec, target) {
+        return Some(diagnostic);
+    }
+
+    let scaled = pods_of(cx, target)?;
     let has_defaults = cx.of_kind(&[kinds::LIMIT_RANGE]).any(|range| range.home == scaler.home);
     match spec.all("metrics.*.resource").find(|metric| lacks_request(metric, scaled.pods)) {
         Some(share) if !has_defaults => Some(unrequested(scaler, scaled.object, share)),
@@ -173,6 +208,44 @@ fn check_manifest(cx: &Context, scaler: &Object) -> Option<Diagnostic> {
 fn scale_target<'a>(cx: &Context<'a>, scaler: &Object, spec: &Node) -> Option<&'a Object> {
     let kind = spec.text_at(&["scaleTargetRef", "kind"]).unwrap_or("Deployment");
     cx.visible_from(scaler, spec.str("scaleTargetRef.name")).find(|target| target.kind == kind)
+}
+
+/// Reports an autoscaler that can resize an object whose queue admits a fixed number of pods.
+fn check_queued_target(
+    cx: &Context,
+    scaler: &Object,
+    spec: &Node,
+    target: &Object,
+) -> Option<Diagnostic> {
+    let group = cx.manifest_pods().find(|group| std::ptr::eq(group.object, target))?;
+    let is_queued =
+        group.queue(cx).is_some() || target.root.label("kueue.x-k8s.io/queue-name").is_some();
+    if !is_queued || !cx.design.has_fixed_size(group.pods.controller) {
+        return None;
+    }
+
+    // Kueue supports zero replicas, so only another positive number is a problem.
+    let size = group.pods.count;
+    let limit = |names: [&str; 2], default: i64| match names.iter().find_map(|name| spec.get(name))
+    {
+        Some(node) => node.as_str().parse().ok(),
+        None => Some(default),
+    };
+    let min = limit(["minReplicas", "minReplicaCount"], 1)?.max(1);
+    let max = limit(["maxReplicas", "maxReplicaCount"], KEDA_MAX_REPLICAS)?;
+    if min == size && max == size {
+        return None;
+    }
+
+    let message = format!(
+        "{scaler} scales {target}, but Kueue admits it only with {}",
+        count_of(size.max(1) as usize, "pod")
+    );
+    Some(
+        RULE.diagnostic_since("0.6.0", spec.span_at("scaleTargetRef"), message)
+            .why(FIXED_SIZE)
+            .help("remove the autoscaler, or use a Deployment"),
+    )
 }
 
 fn pods_of<'a>(cx: &Context<'a>, target: &Object) -> Option<ManifestPods<'a>> {

@@ -79,6 +79,8 @@ fn check_request(cx: &Context, request: &Request) -> Option<Diagnostic> {
     let obstacle = request.obstacle.as_ref().filter(|_| cx.nodes.admission.fits_nodes)?;
     let help = match obstacle {
         Obstacle::Jobs(_) => return None,
+        // AIC1013 reports the autoscaler.
+        Obstacle::FixedSize => return None,
         // AIC1109 reports these at the manifest.
         Obstacle::Quota(short)
             if request.pods(cx.nodes)[0].template.is_some() && short.resource.ends_with("/gpu") =>

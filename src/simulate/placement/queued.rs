@@ -215,7 +215,8 @@ impl<'a> Scheduling<'a> {
         for (index, request) in nodes.admission.requests.iter().enumerate() {
             let quotas = request.quotas(design, nodes, &nodes.admission.quotas);
             let mut last = None;
-            for _ in 0..request.units {
+            let units = if request.stays_at_one { 1 } else { request.units };
+            for _ in 0..units {
                 let before = this.admitted.len();
                 if !this.admit(index, &quotas, last) {
                     break;
@@ -428,6 +429,10 @@ impl<'a> Scheduling<'a> {
                 return None;
             }
             let shapes = request.pods(nodes);
+            if request.stays_at_one && missing < shapes[0].count {
+                return Some(Obstacle::FixedSize);
+            }
+
             let is_partial = request.at_least.is_some() && missing < shapes[0].count;
             let charge =
                 if is_partial { quotas.charge([(&shapes[0], 1)]) } else { request.charge(nodes) };

@@ -60,22 +60,30 @@ pub(crate) enum Obstacle {
     /// Services use the quota, or it is too small.
     Quota(Shortfall),
     Nodes,
+    /// The object was created with one pod, and its queue admits no more.
+    FixedSize,
 }
 
 impl Obstacle {
     /// Explains why a request is not admitted.
     pub(crate) fn text(&self, design: &Design, nodes: &Nodes, request: &Request) -> String {
         let (queue, name) = (&design.queues[request.queue].name, &request.pods(nodes)[0].name);
-        let (Self::Jobs(short) | Self::Quota(short)) = self else {
-            return format!(
+        match self {
+            Self::Nodes => format!(
                 "the nodes that remain when queue `{queue}` reaches `{name}` cannot hold it"
-            );
-        };
-        let [needed, available] = short.amounts();
-        format!(
-            "`{name}` needs {needed} {}, but queue `{queue}` has {available} left",
-            short.resource
-        )
+            ),
+            Self::FixedSize => format!(
+                "`{name}` is an autoscaled StatefulSet, so queue `{queue}` starts at most one \
+                pod"
+            ),
+            Self::Jobs(short) | Self::Quota(short) => {
+                let [needed, available] = short.amounts();
+                format!(
+                    "`{name}` needs {needed} {}, but queue `{queue}` has {available} left",
+                    short.resource
+                )
+            }
+        }
     }
 }
 

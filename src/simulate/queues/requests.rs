@@ -18,6 +18,8 @@ pub struct Request {
     /// The object's pod shapes, as indices into those of the workload.
     pub shapes: Range<usize>,
     pub units: usize,
+    /// Whether the queue admits only the first unit, however much quota it has.
+    pub stays_at_one: bool,
     /// The fewest pods with which the unit starts, if it allows partial admission.
     pub at_least: Option<usize>,
     pub priority: i64,
@@ -79,6 +81,7 @@ pub fn all(design: &Design, manifests: &[Manifest], nodes: &Nodes) -> Vec<Reques
                 queue,
                 shapes,
                 units: if is_one_unit { 1 } else { (first.count / first.gang.max(1)).max(1) },
+                stays_at_one: false,
                 at_least: at_least.filter(|_| is_kueue).map(|pods| pods.min(first.count).max(1)),
                 priority: workload.priority + design.queues[queue].priority,
                 is_service: workload.is_served(),
@@ -93,8 +96,18 @@ pub fn all(design: &Design, manifests: &[Manifest], nodes: &Nodes) -> Vec<Reques
             _ => None,
         };
         let Some(queue) = workload.queue else { continue };
-        let shapes = nodes.pods[id].iter().enumerate().filter(|(_, shape)| shape.count > 0);
-        out.extend(shapes.map(|(index, _)| request(id, queue, index..index + 1, at_least)));
+        for (index, (shape, part)) in nodes.pods[id].iter().zip(workload.parts()).enumerate() {
+            if shape.count == 0 {
+                continue;
+            }
+
+            let mut request = request(id, queue, index..index + 1, at_least);
+            if design.stays_at_one_replica(&part) {
+                request.units = shape.count;
+                request.stays_at_one = true;
+            }
+            out.push(request);
+        }
     }
     for manifest in manifests {
         let workload = &design.workloads[manifest.workload];

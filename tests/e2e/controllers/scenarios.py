@@ -9,7 +9,7 @@ import lab
 from namespaces import wait
 from runner import aic, sh
 
-QUEUE_RULES = {f"AIC{code}" for code in [*range(1001, 1006), 1010, 1012, *range(1101, 1113)]}
+QUEUE_RULES = {f"AIC{code}" for code in [*range(1001, 1006), 1010, 1012, 1013, *range(1101, 1113)]}
 
 
 def install():
@@ -66,6 +66,18 @@ def refuses_what_diff_recreates():
     assert "immutable" in api.apply(changed, codes=(403, 422))["message"]
 
 
+def scales_only_the_deployment():
+    lab.submit("d", "f", "s")
+    assert wait(lambda: lab.observe()[0] == {"d": 1, "f": 2, "s": 1}, 120)
+
+    lab.scale_to_minimum()
+    assert wait(lambda: lab.observe()[0]["d"] == 3 and len(pods("s")) == 3, 120)
+
+    # In some runs, the first pod also stops.
+    started = lab.settle()
+    assert started["f"] == 2 and started["s"] <= 1, started
+
+
 def stays_inactive():
     assert api.condition(api.items(lab.KUEUE, "ClusterQueue")[0], "Active")["reason"] == "AdmissionCheckNotFound"
 
@@ -115,6 +127,7 @@ def handles_submitted_jobs():
 
 # The diagnostic, the order of submission for a comparison with `aic capacity`, and a scenario instead.
 CASES = {
+    "autoscaled-stateful-set": ("AIC1013", None, scales_only_the_deployment),
     "batch-within": ("AIC1003", "j"),
     "cpu-cohort": (None, "jk"),
     "dra-class-not-mapped": (None, "j"),
