@@ -79,6 +79,7 @@ pub fn measure(design: &Design, topology: &mut Topology) {
     (topology.too_long, topology.unsolved, topology.links) = (too_long, unsolved, links);
     topology.locked_too_long = locked_too_long;
     topology.as_locked = locked.iter().map(|cable| cable.is_some_and(|c| c.is_as_locked)).collect();
+    topology.installed = locked.iter().map(Option::is_some).collect();
     number_cables(design, topology, &locked);
 }
 

@@ -84,6 +84,8 @@ pub struct Topology {
     /// Whether each link is known to equal its entry in the lock file, which has no link address.
     /// Empty without a lock file.
     pub(crate) as_locked: Vec<bool>,
+    /// Whether the lock file or a cable list has each link. Empty without these files.
+    pub(crate) installed: Vec<bool>,
     graph: graph::Cache,
     graphs: Table<System, DeviceGraph>,
     /// Each host's indices into `addresses`.

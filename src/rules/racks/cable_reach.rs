@@ -4,6 +4,7 @@ use crate::design::{FabricId, Rack};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::topology::cables::{TooLong, place};
 use crate::topology::fabric::Medium;
+use crate::topology::links::{Replacement, replacements};
 use crate::topology::{End, LinkPlan};
 
 pub static RULE: Rule = Rule {
@@ -26,9 +27,44 @@ fn check(cx: &Context, report: &mut Report) {
         }
     }
 
+    let replacements = replacements(cx.design, cx.topology);
     for (id, _) in cx.fabrics() {
         report.extend(locked_cables(cx, id));
+        report.extend(replaced_optics(cx, id, &replacements));
     }
+}
+
+/// Only a warning, because replacing the transceivers is a valid way to reach distant racks.
+fn replaced_optics(cx: &Context, id: FabricId, all: &[Replacement]) -> Option<Diagnostic> {
+    let own = Vec::from_iter(all.iter().filter(|replacement| replacement.fabric == id));
+    let links: usize = own.iter().map(|replacement| replacement.links).sum();
+    if links == 0 {
+        return None;
+    }
+
+    let fabric = &cx.design.fabrics[id];
+    let message = format!(
+        "new links in fabric `{}` are too long for the transceivers of {}",
+        fabric.name,
+        count_of(links, "installed link")
+    );
+    let mut warning = Diagnostic::warning(RULE.code, message)
+        .at(fabric.at.head, "uses one optical standard per tier and rate")
+        .help(
+            "place the new racks nearer to the switches, or replace the installed parts with \
+            those in `bom.csv`",
+        );
+    for Replacement { links, installed, needed, .. } in own {
+        warning = warning.note(format!(
+            "{} for {}m becomes {} for {}m on {}",
+            installed.name,
+            installed.reach_m,
+            needed.name,
+            needed.reach_m,
+            count_of(*links, "link")
+        ));
+    }
+    Some(warning)
 }
 
 /// Only a warning, because these cables are installed and may work.

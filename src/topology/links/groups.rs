@@ -2,12 +2,13 @@
 
 use rustc_hash::FxHashMap;
 
-use super::{Kinds, Plug, Socket, Solution};
+use super::{Kinds, Plug, Socket, Solution, Standard};
 use crate::design::{Design, FabricId};
 use crate::topology::fabric::Medium;
 use crate::topology::ports::Mbps;
 use crate::topology::{End, Tier, Topology};
 
+#[derive(Clone)]
 pub struct Group<'a> {
     pub fabric: FabricId,
     /// The tier of the lower end, or `None` for a host.
@@ -33,6 +34,15 @@ pub struct Groups<'a> {
     pub all: Vec<Group<'a>>,
     /// By link, an index into `all`.
     pub of_link: Vec<u32>,
+    kinds: Kinds<'a>,
+}
+
+/// Installed fibres whose transceivers must change, because their group has gained a longer link.
+pub struct Replacement {
+    pub fabric: FabricId,
+    pub links: usize,
+    pub installed: &'static Standard,
+    pub needed: &'static Standard,
 }
 
 impl<'a> Groups<'a> {
@@ -79,8 +89,54 @@ impl<'a> Groups<'a> {
         for index in 0..all.len() {
             all[index].solution = solve(&kinds, &all[index], &all);
         }
-        Self { all, of_link }
+        Self { all, of_link, kinds }
     }
+
+    /// The same groups with only their installed links, and with the parts that these links got.
+    fn installed(&self, topology: &Topology) -> Vec<Group<'a>> {
+        let emptied = |group: &Group<'a>| Group { longest: 0, count: 0, ..group.clone() };
+        let mut groups = Vec::from_iter(self.all.iter().map(emptied));
+        for (index, link) in topology.links.iter().enumerate() {
+            if topology.installed[index] {
+                let group = &mut groups[self.of_link[index] as usize];
+                group.longest = group.longest.max(link.centimetres);
+                group.count += 1;
+            }
+        }
+
+        let existing = Vec::from_iter(groups.iter().filter(|group| group.count > 0).cloned());
+        for group in &mut groups {
+            group.solution = solve(&self.kinds, group, &existing);
+        }
+        groups
+    }
+}
+
+/// Compares the optical standards of the installed links with those of the whole plan.
+pub fn replacements(design: &Design, topology: &Topology) -> Vec<Replacement> {
+    let mut links = topology.links.iter().zip(&topology.installed);
+    if !links.any(|(link, is_installed)| link.medium == Medium::Fibre && !is_installed) {
+        return Vec::new();
+    }
+
+    let groups = Groups::new(design, topology);
+    let mut all = Vec::new();
+    for (before, after) in groups.installed(topology).iter().zip(&groups.all) {
+        let (Some(installed), Some(needed)) = (before.solution, after.solution) else { continue };
+        if before.count == 0 || before.medium != Medium::Fibre {
+            continue;
+        }
+
+        if installed.standard != needed.standard {
+            all.push(Replacement {
+                fabric: before.fabric,
+                links: before.count,
+                installed: installed.standard,
+                needed: needed.standard,
+            });
+        }
+    }
+    all
 }
 
 /// The links of a cage share its transceiver, so all fibres of one tier and rate use one standard.

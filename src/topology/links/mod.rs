@@ -10,7 +10,7 @@ use super::fabric::Medium;
 use super::ports::{self, Fit, Mbps, mbps};
 use crate::base::Rational;
 use crate::design::{CableModel, Design, Fabric, NicPort, SwitchModel};
-pub use groups::{Group, Groups};
+pub use groups::{Group, Groups, Replacement, replacements};
 use parts::{Ends, Standard};
 pub use sockets::{Kinds, Plug, Socket};
 
