@@ -4,6 +4,7 @@ mod flows;
 mod links;
 pub mod nccl;
 mod readme;
+mod rows;
 mod site;
 mod slurm;
 mod switches;

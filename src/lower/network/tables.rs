@@ -1,16 +1,16 @@
 //! Generates `cables.csv`, `ports.csv` and `addresses.csv`. A large fabric has hundreds of
-//! thousands of rows, so rows are streamed, names are cached, and numbers are formatted without
-//! temporary strings.
+//! thousands of rows, so rows are streamed and names are cached.
 
 use std::io::{self, Write};
 use std::net::IpAddr;
 
 use rustc_hash::FxHashMap;
 
+use super::rows::Rows;
 use super::{host_port, plane_of};
 use crate::Compilation;
 use crate::base::Table;
-use crate::base::escape::{cell, no_formula};
+use crate::base::escape::no_formula;
 use crate::design::{Fabric, FabricId, PortRef, SwitchModel, System};
 use crate::topology::addresses::{Address, Owner, management_interface};
 use crate::topology::fabric::{Switch, SwitchId};
@@ -18,103 +18,6 @@ use crate::topology::materials::Material;
 use crate::topology::ports::{Cage, PortName, Slot, gbps, mbps};
 use crate::topology::routing::Routing;
 use crate::topology::{End, LinkPlan, cables as placing};
-
-/// The output buffer size in bytes.
-const CHUNK: usize = 1 << 16;
-
-/// A buffered CSV writer.
-struct Rows<'w> {
-    buffer: Vec<u8>,
-    out: &'w mut dyn Write,
-}
-
-impl<'w> Rows<'w> {
-    fn new(out: &'w mut dyn Write, header: &'static str) -> Self {
-        let mut rows = Self { buffer: Vec::with_capacity(CHUNK + 1024), out };
-        rows.text(header);
-        rows.buffer.push(b'\n');
-        rows
-    }
-
-    /// Writes a literal without escaping. The `'static` bound forces user input through `cell`.
-    fn text(&mut self, text: &'static str) -> &mut Self {
-        self.buffer.extend_from_slice(text.as_bytes());
-        self
-    }
-
-    /// Writes an escaped value.
-    fn cell(&mut self, text: &str) -> &mut Self {
-        // All characters that need quotes come before `-`.
-        match text.bytes().fold(u8::MAX, u8::min) >= b'-' {
-            true => self.buffer.extend_from_slice(text.as_bytes()),
-            false => self.buffer.extend_from_slice(cell(text).as_bytes()),
-        }
-        self
-    }
-
-    fn comma(&mut self) -> &mut Self {
-        self.buffer.push(b',');
-        self
-    }
-
-    fn number(&mut self, n: u32) -> &mut Self {
-        self.buffer.extend_from_slice(itoa::Buffer::new().format(n).as_bytes());
-        self
-    }
-
-    /// Writes a number, zero-padded to four digits.
-    fn padded(&mut self, n: u32) -> &mut Self {
-        let mut left = 1000;
-        while n < left && left > 1 {
-            self.buffer.push(b'0');
-            left /= 10;
-        }
-        self.number(n)
-    }
-
-    /// Writes a label such as `COMPUTE-0042`.
-    fn numbered(&mut self, name: &str, n: u32) -> &mut Self {
-        self.cell(name).text("-").padded(n)
-    }
-
-    fn optional(&mut self, n: Option<i64>) -> &mut Self {
-        if let Some(n) = n {
-            self.buffer.extend_from_slice(itoa::Buffer::new().format(n).as_bytes());
-        }
-        self
-    }
-
-    /// Writes a length in metres, without trailing zeros.
-    fn metres(&mut self, centimetres: u32) -> &mut Self {
-        self.number(centimetres / 100);
-        let rest = centimetres % 100;
-        if rest > 0 {
-            self.buffer.push(b'.');
-            self.buffer.push(b'0' + (rest / 10) as u8);
-            if !rest.is_multiple_of(10) {
-                self.buffer.push(b'0' + (rest % 10) as u8);
-            }
-        }
-        self
-    }
-
-    fn address(&mut self, address: IpAddr) -> &mut Self {
-        // Writing to a `Vec` cannot fail.
-        let _ = write!(self.buffer, "{address}");
-        self
-    }
-
-    fn end(&mut self) -> io::Result<()> {
-        self.buffer.push(b'\n');
-        if self.buffer.len() >= CHUNK { self.flush() } else { Ok(()) }
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.out.write_all(&self.buffer)?;
-        self.buffer.clear();
-        Ok(())
-    }
-}
 
 /// Writes the names of link ends. Host port names are cached per system.
 struct Names<'a> {
