@@ -64,7 +64,7 @@ impl<'a> LinkNames<'a> {
 }
 
 /// Appends the plane suffix to a host port name.
-pub(super) fn on_plane(port: String, end: End, plane: Option<u8>) -> String {
+pub(crate) fn on_plane(port: String, end: End, plane: Option<u8>) -> String {
     match plane {
         Some(plane) if matches!(end, End::Host(_)) => format!("{port}p{plane}"),
         _ => port,

@@ -6,11 +6,11 @@ use std::io::{self, Write};
 use rustc_hash::FxHashMap;
 
 use super::super::Artifacts;
-use super::super::network::ends;
 use crate::Compilation;
 use crate::base::escape::cell;
 use crate::base::names::count_of;
 use crate::design::{FabricId, PortRef};
+use crate::topology::names::LinkNames;
 use crate::topology::{End, LinkPlan, nics};
 
 /// Writes `hosts/nics.csv` if any port has an unknown name.
@@ -46,13 +46,14 @@ fn missing_macs_note(ports: usize) -> String {
 fn table(c: &Compilation, out: &mut dyn Write) -> io::Result<()> {
     let unnamed = nics::unnamed(&c.design);
     let links = links_of_hosts(c, &unnamed);
+    let mut names = LinkNames::new(&c.design, &c.topology);
 
     writeln!(out, "{},port,switch,switch_port", nics::COLUMNS.join(","))?;
     for nic in unnamed {
         let host = &c.design.hosts[nic.port.host];
         let mac = host.macs.get(&nic.interface).map_or("", String::as_str);
         let link = links.get(&(nic.port, nic.fabric, nic.plane));
-        let [(_, port), (switch, switch_port)] = link.map(|link| ends(c, link)).unwrap_or_default();
+        let (port, switch, switch_port) = link.map(|link| names.of(link)).unwrap_or_default();
         writeln!(
             out,
             "{},{},{mac},{},{},{}",

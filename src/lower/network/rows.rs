@@ -8,6 +8,10 @@ use crate::base::escape::cell;
 /// The output buffer size in bytes.
 const CHUNK: usize = 1 << 16;
 
+/// Text that many rows have in common. It is empty until [`Rows::repeated`] first writes it.
+#[derive(Clone, Default)]
+pub(super) struct Repeated(Option<Box<[u8]>>);
+
 /// A buffered CSV writer.
 pub(super) struct Rows<'w> {
     buffer: Vec<u8>,
@@ -38,13 +42,32 @@ impl<'w> Rows<'w> {
         self
     }
 
+    /// Copies the `known` text. On the first call, `write` produces it.
+    pub fn repeated(&mut self, known: &mut Repeated, write: impl FnOnce(&mut Self)) -> &mut Self {
+        if let Some(text) = &known.0 {
+            self.buffer.extend_from_slice(text);
+            return self;
+        }
+
+        let start = self.buffer.len();
+        write(self);
+        known.0 = Some(self.buffer[start..].into());
+        self
+    }
+
     pub fn comma(&mut self) -> &mut Self {
         self.buffer.push(b',');
         self
     }
 
     pub fn number(&mut self, n: u32) -> &mut Self {
-        self.buffer.extend_from_slice(itoa::Buffer::new().format(n).as_bytes());
+        // Most numbers are ports, planes and lengths, and copying so few bytes is slow.
+        match n {
+            0..10 => self.buffer.push(digit(n)),
+            10..100 => self.buffer.extend_from_slice(&[digit(n / 10), digit(n)]),
+            100..1000 => self.buffer.extend_from_slice(&[digit(n / 100), digit(n / 10), digit(n)]),
+            _ => self.buffer.extend_from_slice(itoa::Buffer::new().format(n).as_bytes()),
+        }
         self
     }
 
@@ -56,11 +79,6 @@ impl<'w> Rows<'w> {
             left /= 10;
         }
         self.number(n)
-    }
-
-    /// Writes a label such as `COMPUTE-0042`.
-    pub fn numbered(&mut self, name: &str, n: u32) -> &mut Self {
-        self.cell(name).text("-").padded(n)
     }
 
     pub fn optional(&mut self, n: Option<i64>) -> &mut Self {
@@ -76,18 +94,23 @@ impl<'w> Rows<'w> {
         let rest = centimetres % 100;
         if rest > 0 {
             self.buffer.push(b'.');
-            self.buffer.push(b'0' + (rest / 10) as u8);
+            self.buffer.push(digit(rest / 10));
             if !rest.is_multiple_of(10) {
-                self.buffer.push(b'0' + (rest % 10) as u8);
+                self.buffer.push(digit(rest));
             }
         }
         self
     }
 
     pub fn address(&mut self, address: IpAddr) -> &mut Self {
-        // Writing to a `Vec` cannot fail.
-        let _ = write!(self.buffer, "{address}");
-        self
+        let IpAddr::V4(address) = address else {
+            // Writing to a `Vec` cannot fail.
+            let _ = write!(self.buffer, "{address}");
+            return self;
+        };
+
+        let [a, b, c, d] = address.octets().map(u32::from);
+        self.number(a).text(".").number(b).text(".").number(c).text(".").number(d)
     }
 
     pub fn end(&mut self) -> io::Result<()> {
@@ -100,4 +123,9 @@ impl<'w> Rows<'w> {
         self.buffer.clear();
         Ok(())
     }
+}
+
+/// The last decimal digit of a number.
+fn digit(n: u32) -> u8 {
+    b'0' + (n % 10) as u8
 }

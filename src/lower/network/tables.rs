@@ -6,12 +6,12 @@ use std::net::IpAddr;
 
 use rustc_hash::FxHashMap;
 
-use super::rows::Rows;
+use super::rows::{Repeated, Rows};
 use super::{host_port, plane_of};
 use crate::Compilation;
 use crate::base::Table;
 use crate::base::escape::no_formula;
-use crate::design::{Fabric, FabricId, PortRef, SwitchModel, System};
+use crate::design::{Fabric, FabricId, Host, PortRef, SwitchModel, System};
 use crate::topology::addresses::{Address, Owner, management_interface};
 use crate::topology::fabric::{Switch, SwitchId};
 use crate::topology::materials::Material;
@@ -19,69 +19,76 @@ use crate::topology::ports::{Cage, PortName, Slot, gbps, mbps};
 use crate::topology::routing::Routing;
 use crate::topology::{End, LinkPlan, cables as placing};
 
-/// Writes the names of link ends. Host port names are cached per system.
+/// Writes the device and the port of link ends.
 struct Names<'a> {
     c: &'a Compilation,
+    /// Writes the cells that describe a device.
+    describe: fn(&Compilation, &mut Rows, End),
+    hosts: Table<Host, Repeated>,
+    switches: Table<Switch, Repeated>,
     /// The port names of each system, indexed by device and port.
-    ports: Table<System, Vec<[Option<String>; MAX_PORTS]>>,
+    ports: Table<System, Vec<[Repeated; MAX_PORTS]>>,
 }
 
 /// The number of cached port names per NIC. No NIC has more ports.
 const MAX_PORTS: usize = 8;
 
 impl<'a> Names<'a> {
-    fn new(c: &'a Compilation) -> Self {
-        let ports = c
-            .design
-            .systems
-            .map(|system| system.devices.iter().map(|_| Default::default()).collect());
-        Self { c, ports }
+    fn new(c: &'a Compilation, describe: fn(&Compilation, &mut Rows, End)) -> Self {
+        Self {
+            c,
+            describe,
+            hosts: c.design.hosts.map(|_| Repeated::default()),
+            switches: c.topology.switches.map(|_| Repeated::default()),
+            ports: c.design.systems.map(|system| vec![Default::default(); system.devices.len()]),
+        }
     }
 
-    fn device(&self, rows: &mut Rows, end: End) {
-        match end {
-            End::Host(port) => rows.cell(&self.c.design.hosts[port.host].name),
-            End::Switch(id, _) | End::SwitchManagement(id) => {
-                rows.cell(&self.c.topology.switches[id].name)
-            }
-            End::Pdu(rack, pdu) => rows.cell(&self.c.design.racks[rack].pdu_name(pdu)),
-        };
-    }
-
-    /// Writes the port name. A host port has one link per plane, so the plane number is appended.
-    fn port(&mut self, rows: &mut Rows, end: End, plane: Option<u8>) {
+    /// A host port has one link per plane, so the plane number is appended to its name.
+    fn end(&mut self, rows: &mut Rows, end: End, plane: Option<u8>) {
+        let c = self.c;
+        let describe = |rows: &mut Rows| (self.describe)(c, rows, end);
         match end {
             End::Host(port) => {
-                rows.cell(self.host_port(port));
+                rows.repeated(&mut self.hosts[port.host], describe).comma();
+                self.host_port(rows, port);
                 if let Some(plane) = plane {
                     rows.text("p").number(plane.into());
                 }
             }
-            End::Switch(id, slot) => switch_port(rows, &self.c.topology.switches[id], slot),
+            End::Switch(id, slot) => {
+                rows.repeated(&mut self.switches[id], describe).comma();
+                switch_port(rows, &c.topology.switches[id], slot);
+            }
             End::SwitchManagement(id) => {
-                rows.text(management_interface(self.c.topology.switches[id].model.link_type));
+                rows.repeated(&mut self.switches[id], describe).comma();
+                rows.text(management_interface(c.topology.switches[id].model.link_type));
             }
             End::Pdu(..) => {
-                rows.text("mgmt");
+                describe(rows);
+                rows.text(",mgmt");
             }
         }
     }
 
-    /// Writes the device, rack, unit and port of a link end.
-    fn end(&mut self, rows: &mut Rows, end: End, plane: Option<u8>) {
-        let c = self.c;
-        let (rack, unit) = placing::place(&c.design, &c.topology, end);
-        self.device(rows, end);
-        rows.comma().cell(rack.map_or("", |r| c.design.racks[r].name.as_str()));
-        rows.comma().optional(unit).comma();
-        self.port(rows, end, plane);
+    fn host_port(&mut self, rows: &mut Rows, port: PortRef) {
+        let system = self.c.design.hosts[port.host].system.id;
+        let names = &mut self.ports[system][port.device as usize];
+        let name = &mut names[(port.port as usize).min(MAX_PORTS - 1)];
+        rows.repeated(name, |rows| _ = rows.cell(&host_port(self.c, port)));
     }
+}
 
-    fn host_port(&mut self, port: PortRef) -> &str {
-        let known = &mut self.ports[self.c.design.hosts[port.host].system.id][port.device as usize];
-        let last = known.len() - 1;
-        known[(port.port as usize).min(last)].get_or_insert_with(|| host_port(self.c, port))
-    }
+fn device_name(c: &Compilation, rows: &mut Rows, end: End) {
+    owner(c, Owner::of(end), rows);
+}
+
+/// Writes the name, rack and unit of the device at a link end.
+fn device_and_place(c: &Compilation, rows: &mut Rows, end: End) {
+    let (rack, unit) = placing::place(&c.design, &c.topology, end);
+    device_name(c, rows, end);
+    rows.comma().cell(rack.map_or("", |rack| c.design.racks[rack].name.as_str()));
+    rows.comma().optional(unit);
 }
 
 /// Writes a switch port name without a temporary string.
@@ -103,27 +110,29 @@ pub fn cables(c: &Compilation, out: &mut dyn Write) -> io::Result<()> {
         "cable,fabric,plane,a_device,a_rack,a_u,a_port,b_device,b_rack,b_u,b_port,speed_gbps,\
         medium,length_m,label",
     );
-    let last = c.design.fabrics.map(|_| 0);
-    let mut cables = Cables { c, last, labels: labels(c), names: Names::new(c), rows };
+    let fabrics = c.design.fabrics.map(|_| FabricCells::default());
+    let mut cables = Cables { c, fabrics, names: Names::new(c, device_and_place), rows };
     for (n, link) in c.topology.links.iter().enumerate() {
         cables.link(link, c.topology.listed.get(&n).and_then(|cable| cable.label.as_deref()))?;
     }
     cables.rows.flush()
 }
 
-/// The cable label prefix of each fabric.
-fn labels(c: &Compilation) -> Table<Fabric, String> {
-    c.design.fabrics.map(|fabric| fabric.name.to_uppercase())
-}
-
 /// The writer and lookup tables for `cables.csv`.
 struct Cables<'a, 'w> {
     c: &'a Compilation,
-    /// The number of each fabric's last row.
-    last: Table<Fabric, u32>,
-    labels: Table<Fabric, String>,
+    fabrics: Table<Fabric, FabricCells>,
     names: Names<'a>,
     rows: Rows<'w>,
+}
+
+/// What the rows of one fabric share in `cables.csv`.
+#[derive(Default)]
+struct FabricCells {
+    /// The number of the last row.
+    last: u32,
+    name: Repeated,
+    label_prefix: Repeated,
 }
 
 impl Cables<'_, '_> {
@@ -133,19 +142,31 @@ impl Cables<'_, '_> {
         self.names.end(self.rows.comma(), link.a, plane_of(self.c, link));
         self.names.end(self.rows.comma(), link.b, None);
         link_properties(link, self.rows.comma());
+
+        self.rows.comma();
         match label {
-            Some(label) => self.rows.comma().cell(&crate::base::escape::no_formula(label)).end(),
-            None => self.rows.comma().numbered(&self.labels[link.fabric()], link.cable).end(),
+            Some(label) => _ = self.rows.cell(&no_formula(label)),
+            None => self.label(link),
         }
+        self.rows.end()
     }
 
     /// Writes the row number within the fabric, the fabric name and the plane.
     fn number(&mut self, link: &LinkPlan) {
-        let id = link.fabric();
-        let fabric = &self.c.design.fabrics[id].name;
-        self.last[id] += 1;
-        self.rows.numbered(fabric, self.last[id]).comma().cell(fabric);
-        self.rows.comma().number(link.plane.into());
+        let cells = &mut self.fabrics[link.fabric()];
+        let name = |rows: &mut Rows| _ = rows.cell(&self.c.design.fabrics[link.fabric()].name);
+        cells.last += 1;
+
+        self.rows.repeated(&mut cells.name, name).text("-").padded(cells.last).comma();
+        self.rows.repeated(&mut cells.name, name).comma().number(link.plane.into());
+    }
+
+    /// Writes a label such as `COMPUTE-0042`.
+    fn label(&mut self, link: &LinkPlan) {
+        let fabric = &self.c.design.fabrics[link.fabric()];
+        let prefix = |rows: &mut Rows| _ = rows.cell(&fabric.name.to_uppercase()).text("-");
+        let known = &mut self.fabrics[link.fabric()].label_prefix;
+        self.rows.repeated(known, prefix).padded(link.cable);
     }
 }
 
@@ -241,8 +262,16 @@ fn position_in_cage(end: End) -> usize {
 /// Writes `network/ports.csv`, which lists all used and unused switch ports.
 pub fn ports(c: &Compilation, out: &mut dyn Write) -> io::Result<()> {
     let rows = Rows::new(out, "device,model,port,speed_gbps,fabric,plane,peer_device,peer_port");
-    let mut ports = Ports { c, peers: Peers::new(c), names: Names::new(c), rows };
+    let mut ports = Ports {
+        c,
+        peers: Peers::new(c),
+        names: Names::new(c, device_name),
+        owner: Repeated::default(),
+        fabrics: c.design.fabrics.map(|_| Repeated::default()),
+        rows,
+    };
     for (id, switch) in c.topology.switches.with_ids() {
+        ports.owner = Repeated::default();
         ports.cages(id, switch)?;
         ports.management(id, switch)?;
     }
@@ -254,6 +283,9 @@ struct Ports<'a, 'w> {
     c: &'a Compilation,
     peers: Peers,
     names: Names<'a>,
+    /// The name and model of the current switch.
+    owner: Repeated,
+    fabrics: Table<Fabric, Repeated>,
     rows: Rows<'w>,
 }
 
@@ -288,14 +320,16 @@ impl Ports<'_, '_> {
 
     /// Writes the switch name and model.
     fn owner(&mut self, switch: &Switch) {
-        self.rows.cell(&switch.name).comma().cell(&switch.model.name).comma();
+        self.rows.repeated(&mut self.owner, |rows| {
+            rows.cell(&switch.name).comma().cell(&switch.model.name).comma();
+        });
     }
 
     /// Writes the fabric and plane of a port.
     fn fabric(&mut self, switch: &Switch, link: Option<usize>) {
         let (id, plane) = self.fabric_and_plane(switch, link);
-        self.rows.cell(&self.c.design.fabrics[id].name).comma();
-        self.rows.number(plane).comma();
+        let name = |rows: &mut Rows| _ = rows.cell(&self.c.design.fabrics[id].name);
+        self.rows.repeated(&mut self.fabrics[id], name).comma().number(plane).comma();
     }
 
     /// A port that terminates another fabric's uplink is listed under that fabric.
@@ -309,9 +343,7 @@ impl Ports<'_, '_> {
     /// Device and port at the other end of a link.
     fn peer(&mut self, id: SwitchId, link: usize) {
         let link = &self.c.topology.links[link];
-        let other = far_end(link, id);
-        self.names.device(&mut self.rows, other);
-        self.names.port(self.rows.comma(), other, plane_of(self.c, link));
+        self.names.end(&mut self.rows, far_end(link, id), plane_of(self.c, link));
     }
 
     fn management(&mut self, id: SwitchId, switch: &Switch) -> io::Result<()> {

@@ -22,7 +22,7 @@ use crate::design::{Congestion, Fabric, Network, PortRef, SwitchOs, SwitchedLink
 use crate::topology::addresses::{Address, Owner, port_interface};
 use crate::topology::ports::{Cage, Mbps, Slot, gbps, port_name};
 use crate::topology::routing::Routing;
-use crate::topology::{End, Switch, Tier};
+use crate::topology::{End, LinkPlan, Switch, Tier, names};
 
 /// Adds the files in `network/switches/` to the bundle.
 pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
@@ -312,16 +312,23 @@ impl<'a> SwitchView<'a> {
 
     fn port(&self, id: usize, slot: Slot, rate: Mbps) -> Port {
         let link = &self.c.topology.links[id];
-        let [a, b] = super::ends(self.c, link);
         let upper = link.b.switch() == Some(self.id);
-        let (end, (device, port)) = if upper { (link.a, a) } else { (link.b, b) };
-        let mut result = self.unnumbered(slot, rate, [&*device, " ", &*port].concat(), Some(end));
+        let end = if upper { link.a } else { link.b };
+
+        let mut result = self.unnumbered(slot, rate, self.peer_name(link, end), Some(end));
         match end {
             End::Switch(other, _) => self.assign_trunk_addresses(&mut result, id, other, upper),
             End::Host(port) => result.address = self.address_towards(port, link.plane),
             _ => {}
         }
         result
+    }
+
+    /// The device and port at one end of a link, as in `spine-0 swp1`.
+    fn peer_name(&self, link: &LinkPlan, end: End) -> String {
+        let Compilation { design, topology, .. } = self.c;
+        let (device, port) = names::end(design, topology, end);
+        [device, names::on_plane(port, end, names::plane_of(design, link))].join(" ")
     }
 
     /// Assigns addresses to a port between two switches if the fabric is routed.

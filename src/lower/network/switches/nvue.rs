@@ -42,8 +42,28 @@ macro_rules! words {
 words!(|word, text| text.push_str(word); str, String);
 words!(|word, text| text.push_str(itoa::Buffer::new().format(*word));
     u8, u16, u32, i32, i64, usize);
-words!(|word, text| _ = write!(text, "{word}");
-    IpAddr, std::net::Ipv4Addr, std::fmt::Arguments<'_>);
+words!(|word, text| _ = write!(text, "{word}"); std::net::Ipv6Addr, std::fmt::Arguments<'_>);
+
+// A large fabric has two addresses per port, and `Display` is slow for them.
+impl Word for std::net::Ipv4Addr {
+    fn add_to(&self, text: &mut String) {
+        for (index, octet) in self.octets().iter().enumerate() {
+            if index > 0 {
+                text.push('.');
+            }
+            octet.add_to(text);
+        }
+    }
+}
+
+impl Word for IpAddr {
+    fn add_to(&self, text: &mut String) {
+        match self {
+            Self::V4(address) => address.add_to(text),
+            Self::V6(address) => address.add_to(text),
+        }
+    }
+}
 
 impl Tree {
     /// Writes the indentation and a key.
@@ -88,7 +108,9 @@ impl Tree {
     fn address(&mut self, address: IpAddr, prefix: u8) {
         self.key(4, if address.is_ipv4() { "ipv4" } else { "ipv6" });
         self.key(5, "address");
-        self.empty(6, format_args!("{address}/{prefix}"));
+        self.start(6, address);
+        self.text.push('/');
+        self.empty(0, prefix);
     }
 
     /// Writes the member ports of a bond.
@@ -125,10 +147,14 @@ impl Tree {
     }
 }
 
+/// The approximate size of a routed port and its BGP session.
+const BYTES_PER_PORT: usize = 512;
+
 /// Renders the configuration of one switch.
 pub fn text(view: &SwitchView) -> String {
     let ports = view.ports();
     let mut tree = Tree { text: header(view) };
+    tree.text.reserve(ports.len() * BYTES_PER_PORT);
     tree.key(2, "system");
     tree.quoted(3, "hostname", &view.hostname());
     interfaces(view, &ports, &mut tree);
