@@ -71,63 +71,95 @@ pub fn priority(design: &Design, workload: &Workload) -> i64 {
 /// The requests of all declared workloads, by descending priority and then by name.
 pub fn all(design: &Design, manifests: &[Manifest], nodes: &Nodes) -> Vec<Request> {
     let mut out = Vec::new();
-    let is_kueue = design.cluster.scheduler == Scheduler::Kueue;
-    let request =
-        |id: WorkloadId, queue: QueueId, shapes: Range<usize>, at_least: Option<usize>| {
-            let (workload, first) = (&design.workloads[id], &nodes.pods[id][shapes.start]);
-            let is_one_unit = shapes.len() > 1 || design.starts_whole(workload, first.controller);
-            Request {
-                workload: id,
-                queue,
-                shapes,
-                units: if is_one_unit { 1 } else { (first.count / first.gang.max(1)).max(1) },
-                stays_at_one: false,
-                at_least: at_least.filter(|_| is_kueue).map(|pods| pods.min(first.count).max(1)),
-                priority: workload.priority + design.queues[queue].priority,
-                is_service: workload.is_served(),
-                obstacle: None,
-                needs_packing: false,
-            }
-        };
-    for (id, workload) in design.workloads.with_ids().filter(|(_, workload)| workload.sound) {
-        let at_least = match workload.kind {
-            WorkloadKind::Manifest { .. } => continue,
-            WorkloadKind::Batch { at_least, .. } => at_least.map(|pods| pods as usize),
-            _ => None,
-        };
-        let Some(queue) = workload.queue else { continue };
-        for (index, (shape, part)) in nodes.pods[id].iter().zip(workload.parts()).enumerate() {
-            if shape.count == 0 {
-                continue;
-            }
-
-            let mut request = request(id, queue, index..index + 1, at_least);
-            if design.stays_at_one_replica(&part) {
-                request.units = shape.count;
-                request.stays_at_one = true;
-            }
-            out.push(request);
-        }
+    for id in design.workloads.ids() {
+        out.extend(of_workload(design, nodes, id));
     }
     for manifest in manifests {
-        let workload = &design.workloads[manifest.workload];
-        if !workload.sound || workload.at.path() == ASKED || !is_kueue {
-            continue;
-        }
-        let (started, mut start) = (Vec::from_iter(manifest.started()), 0);
-        for groups in started.chunk_by(|a, b| std::ptr::eq(a.0, b.0)) {
-            let ((object, pods), shapes) = (groups[0], start..start + groups.len());
-            start = shapes.end;
-            let queue = queue_of(design, workload, object).filter(|_| pods.controller.is_queued());
-            let Some(queue) = queue.filter(|queue| design.queues[*queue].sound) else { continue };
-            let minimum = object.root.annotation("kueue.x-k8s.io/job-min-parallelism");
-            let at_least = minimum.and_then(|pods| pods.as_str().parse().ok());
-            out.push(Request {
-                is_service: !pods.end(),
-                ..request(manifest.workload, queue, shapes, at_least)
-            });
-        }
+        out.extend(of_manifest(design, nodes, manifest));
     }
+
     out.order_by_key(|request| (-request.priority, &design.workloads[request.workload].name));
     out
+}
+
+/// One request per part of a generated workload.
+fn of_workload(design: &Design, nodes: &Nodes, id: WorkloadId) -> Vec<Request> {
+    let workload = &design.workloads[id];
+    let Some(queue) = workload.queue.filter(|_| workload.sound) else { return Vec::new() };
+    let at_least = match workload.kind {
+        WorkloadKind::Manifest { .. } => return Vec::new(),
+        WorkloadKind::Batch { at_least, .. } => at_least.map(|pods| pods as usize),
+        _ => None,
+    };
+
+    let mut out = Vec::new();
+    for (index, (shape, part)) in nodes.pods[id].iter().zip(workload.parts()).enumerate() {
+        if shape.count == 0 {
+            continue;
+        }
+
+        let mut request = request(design, nodes, id, queue, index..index + 1, at_least);
+        if design.stays_at_one_replica(&part) {
+            request.units = shape.count;
+            request.stays_at_one = true;
+        }
+        out.push(request);
+    }
+    out
+}
+
+/// One request per object of a manifest that Kueue manages.
+fn of_manifest(design: &Design, nodes: &Nodes, manifest: &Manifest) -> Vec<Request> {
+    let workload = &design.workloads[manifest.workload];
+    let is_kueue = design.cluster.scheduler == Scheduler::Kueue;
+    if !workload.sound || workload.at.path() == ASKED || !is_kueue {
+        return Vec::new();
+    }
+
+    let started = Vec::from_iter(manifest.started());
+    let mut out = Vec::new();
+    let mut start = 0;
+    for groups in started.chunk_by(|a, b| std::ptr::eq(a.0, b.0)) {
+        let (object, pods) = groups[0];
+        let shapes = start..start + groups.len();
+        start = shapes.end;
+
+        let Some(queue) = queue_of(design, workload, object) else { continue };
+        if !pods.controller.is_queued() || !design.queues[queue].sound {
+            continue;
+        }
+
+        let minimum = object.root.annotation("kueue.x-k8s.io/job-min-parallelism");
+        let at_least = minimum.and_then(|pods| pods.as_str().parse().ok());
+        let request = request(design, nodes, manifest.workload, queue, shapes, at_least);
+        out.push(Request { is_service: !pods.end(), ..request });
+    }
+    out
+}
+
+fn request(
+    design: &Design,
+    nodes: &Nodes,
+    id: WorkloadId,
+    queue: QueueId,
+    shapes: Range<usize>,
+    at_least: Option<usize>,
+) -> Request {
+    let workload = &design.workloads[id];
+    let first = &nodes.pods[id][shapes.start];
+    let is_one_unit = shapes.len() > 1 || design.starts_whole(workload, first.controller);
+    let is_kueue = design.cluster.scheduler == Scheduler::Kueue;
+
+    Request {
+        workload: id,
+        queue,
+        shapes,
+        units: if is_one_unit { 1 } else { (first.count / first.gang.max(1)).max(1) },
+        stays_at_one: false,
+        at_least: at_least.filter(|_| is_kueue).map(|pods| pods.min(first.count).max(1)),
+        priority: workload.priority + design.queues[queue].priority,
+        is_service: workload.is_served(),
+        obstacle: None,
+        needs_packing: false,
+    }
 }
