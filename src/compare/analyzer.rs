@@ -474,51 +474,65 @@ impl ImpactAnalyzer<'_> {
     ) -> Option<(&'static Fact, &'f Field)> {
         let rule_of = field_facts(&sides[1].value, &sides[1].file);
         let release = Paths::of(&sides[1].file, &sides[1].value);
-        let judge = |field: &'f Field| {
-            if let Some(fact) = release.and_then(|paths| paths.judge(field)) {
-                return (fact, field);
-            }
-
-            let mut maps = self.maps.iter().zip(sides);
-            let pointer = field.path.pointer();
-            let source =
-                maps.find_map(|(map, own)| map.override_of(&own.file, own.index, &pointer));
-            let rule = impact::creation::refusal(&sides[1].value, field).or_else(|| rule_of(field));
-            let is_mild = |limit| rule.is_none_or(|rule| rule.impact <= limit);
-            let is_descriptive = || is_mild(Impact::None) && overrides::is_descriptive(field);
-            let fact = match source {
-                Some(Override::Values) if is_mild(Impact::RollingRestart) => {
-                    if overrides::is_tuning(field) {
-                        overrides::TUNED
-                    } else {
-                        overrides::CHART_VALUE
-                    }
-                }
-                Some(Override::Patch) if is_descriptive() => overrides::DESCRIPTIVE,
-                Some(Override::Patch) if is_mild(Impact::None) => overrides::PATCHED,
-                _ => rule
-                    .or_else(|| is_descriptive().then_some(overrides::DESCRIPTIVE))
-                    .unwrap_or(UNKNOWN),
-            };
-            (fact, field)
-        };
-        let selects_same_hosts = || {
-            let old = rail_policies::selected(&sides[0].value, self.before, self.after);
-            old.is_some()
-                && old == rail_policies::selected(&sides[1].value, self.after, self.before)
-        };
-        let relevant = fields.iter().filter(|field| {
-            if field.path.starts_with("spec.nodeSelector") && selects_same_hosts() {
-                return false;
-            }
-            !self.still_fits(name, field)
-                && !self.names_default_class(name, field)
-                && !is_inert(field)
-                && !is_unused_driver_setting(sides, field)
-                && !gitops::is_delivery_setting(&sides[1].file, field)
-        });
         let rank = |fact: &Fact| (fact.impact, impact::creation::is_refusal(fact));
-        relevant.map(judge).reduce(|a, b| if rank(b.0) > rank(a.0) { b } else { a })
+
+        let mut worst = None;
+        for field in fields.iter().filter(|field| self.is_relevant(name, sides, field)) {
+            let fact = match release.and_then(|paths| paths.judge(field)) {
+                Some(fact) => fact,
+                None => {
+                    let refusal = impact::creation::refusal(&sides[1].value, field);
+                    self.with_overrides(sides, field, refusal.or_else(|| rule_of(field)))
+                }
+            };
+
+            if worst.is_none_or(|(known, _)| rank(fact) > rank(known)) {
+                worst = Some((fact, field));
+            }
+        }
+        worst
+    }
+
+    /// The fact for a changed field. A patch or a chart value replaces a mild `rule`.
+    fn with_overrides(
+        &self,
+        sides: [&Object; 2],
+        field: &Field,
+        rule: Option<&'static Fact>,
+    ) -> &'static Fact {
+        let pointer = field.path.pointer();
+        let mut maps = self.maps.iter().zip(sides);
+        let source = maps.find_map(|(map, own)| map.override_of(&own.file, own.index, &pointer));
+
+        let is_mild = |limit| rule.is_none_or(|rule| rule.impact <= limit);
+        let is_descriptive = || is_mild(Impact::None) && overrides::is_descriptive(field);
+        match source {
+            Some(Override::Values) if is_mild(Impact::RollingRestart) => {
+                if overrides::is_tuning(field) { overrides::TUNED } else { overrides::CHART_VALUE }
+            }
+            Some(Override::Patch) if is_descriptive() => overrides::DESCRIPTIVE,
+            Some(Override::Patch) if is_mild(Impact::None) => overrides::PATCHED,
+            _ if rule.is_none() && is_descriptive() => overrides::DESCRIPTIVE,
+            _ => rule.unwrap_or(UNKNOWN),
+        }
+    }
+
+    /// Whether a changed field can affect the cluster.
+    fn is_relevant(&self, name: &str, sides: [&Object; 2], field: &Field) -> bool {
+        if field.path.starts_with("spec.nodeSelector") && self.selects_same_hosts(sides) {
+            return false;
+        }
+
+        !self.still_fits(name, field)
+            && !self.names_default_class(name, field)
+            && !is_inert(field)
+            && !is_unused_driver_setting(sides, field)
+            && !gitops::is_delivery_setting(&sides[1].file, field)
+    }
+
+    fn selects_same_hosts(&self, sides: [&Object; 2]) -> bool {
+        let old = rail_policies::selected(&sides[0].value, self.before, self.after);
+        old.is_some() && old == rail_policies::selected(&sides[1].value, self.after, self.before)
     }
 
     /// Whether a PVC starts to name the class that the API server has already given to it.
