@@ -6,6 +6,7 @@ mod files;
 mod layout;
 mod placeholders;
 mod rendered;
+mod stand_ins;
 
 pub(crate) use placeholders::Placeholders;
 
@@ -64,7 +65,7 @@ pub(crate) fn select(
     }
     let spans = found.diagnostics.iter_mut().flat_map(Diagnostic::places_mut);
     spans.filter(|_| stage == Stage::Design).for_each(|span| *span = sources.whole(*span));
-    found.diagnostics.iter_mut().for_each(|own| restore_names(sources, own));
+    stand_ins::restore_names(sources, &mut found.diagnostics);
     layout::fit(sources, &mut found.diagnostics);
     edits::withdraw(cx.design, sources, &mut found.diagnostics);
     let mut selected = if stage == Stage::Design { found.finish() } else { found.diagnostics };
@@ -108,18 +109,4 @@ fn unused(allow: &Allowed, sources: &SourceMap) -> Option<Diagnostic> {
             .help("delete the annotation, unless another site or parameter value needs it")
             .fix(sources.with_line(allow.span), ""),
     )
-}
-
-/// The parser continues after a name in another script with a stand-in, which no message may show.
-fn restore_names(sources: &SourceMap, diagnostic: &mut Diagnostic) {
-    let Some(at) = diagnostic.span().filter(|_| diagnostic.code.starts_with("AIC01")) else {
-        return;
-    };
-    let text = &sources.get(at.file).text;
-
-    for word in text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|own| !own.is_ascii())
-    {
-        let stand_in = format!("`{}`", crate::syntax::mistyped::placeholder_name(word));
-        diagnostic.message = diagnostic.message.replace(&stand_in, &format!("`{word}`"));
-    }
 }
