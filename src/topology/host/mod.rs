@@ -71,6 +71,8 @@ pub struct DeviceGraph {
     backplane: i64,
     /// The NVLinks of the GPU model. A baseboard can have more, as for the H800.
     most_links: i64,
+    /// Rules and assertions ask for the same few rings many times, and each costs a maximum flow.
+    ring_rates: std::sync::Mutex<rustc_hash::FxHashMap<throughput::Ring, u64>>,
     /// Size of the largest set of GPUs connected by NVLink or xGMI.
     pub nvlink_domain: usize,
 }
@@ -164,6 +166,7 @@ impl DeviceGraph {
                 .gpu_model()
                 .and_then(|gpu| gpu.nvlink.as_ref())
                 .map_or(i64::MAX, |own| own.links),
+            ring_rates: Default::default(),
             nvlink_domain: 0,
         };
         graph.number_numa(system);

@@ -4,6 +4,7 @@
 //! are those of NVIDIA/nccl, src/graph/topo.h. tests/topology/nccl.rs compares the results.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::PoisonError;
 
 use super::{DeviceGraph, Sender};
 use crate::design::{Architecture, DeviceKind, LinkMedium};
@@ -22,6 +23,14 @@ const INTEL_EFFICIENCY: f64 = 5.0 / 6.0;
 /// The vertices after the devices are the NUMA nodes.
 const FIRST_NUMA_NODE: u32 = 1 << 16;
 const FABRIC: u32 = u32::MAX;
+
+/// The devices that a ring has in one host.
+#[derive(Debug, PartialEq, Eq, Hash)]
+pub(super) struct Ring {
+    gpus: Vec<u16>,
+    /// The Mb/s of each NIC.
+    nics: BTreeMap<u16, u64>,
+}
 
 impl DeviceGraph {
     /// The Mb/s of a collective between two NUMA nodes.
@@ -199,6 +208,15 @@ impl DeviceGraph {
     /// ring continues on other hosts. `None` if no known rate bounds the ring.
     pub fn ring_bandwidth(&self, gpus: &[u16], nics: &BTreeMap<u16, u64>) -> Option<f64> {
         gpus.first()?;
+
+        let ring = Ring { gpus: gpus.to_vec(), nics: nics.clone() };
+        let mut known = self.ring_rates.lock().unwrap_or_else(PoisonError::into_inner);
+        let rate = *known.entry(ring).or_insert_with_key(|ring| self.ring_rate(ring));
+        (1..UNBOUNDED).contains(&rate).then_some(rate as f64 * 125_000.0)
+    }
+
+    /// The Mb/s of a ring.
+    fn ring_rate(&self, Ring { gpus, nics }: &Ring) -> u64 {
         let nics = Vec::from_iter(nics.iter().map(|(&device, &rate)| Sender { device, rate }));
 
         let mut rate = self.local_ring(gpus, &nics);
@@ -208,7 +226,7 @@ impl DeviceGraph {
             let entries = Vec::from_iter(gpus.iter().copied().filter(is_entry));
             rate = rate.min(self.inflow(if entries.is_empty() { gpus } else { &entries }, &nics));
         }
-        (1..UNBOUNDED).contains(&rate).then_some(rate as f64 * 125_000.0)
+        rate
     }
 
     /// The bytes per second from one set of GPUs to another, without NVLink.
