@@ -43,17 +43,26 @@ pub enum Defaults {
     SharedModels = 4,
     /// The defaults of version 0.6.
     Fifth = 5,
+    /// The defaults of version 0.7.
+    Sixth = 6,
 }
 
 impl Defaults {
     /// The generation used for a design without a lock file.
-    pub const NEWEST: Self = Self::Fifth;
+    pub const NEWEST: Self = Self::Sixth;
 
     /// Returns the generation with the given number.
     pub fn of(number: u8) -> Option<Self> {
-        [Self::First, Self::FewMachines, Self::RoutedFabrics, Self::SharedModels, Self::Fifth]
-            .into_iter()
-            .find(|defaults| *defaults as u8 == number)
+        [
+            Self::First,
+            Self::FewMachines,
+            Self::RoutedFabrics,
+            Self::SharedModels,
+            Self::Fifth,
+            Self::Sixth,
+        ]
+        .into_iter()
+        .find(|defaults| *defaults as u8 == number)
     }
 }
 

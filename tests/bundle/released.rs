@@ -1,20 +1,16 @@
-//! Compares the locked designs of the last release with the bundles that the release built.
+//! Compares the locked designs of a release with the bundles that the release built.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::collections::BTreeSet;
 
 use aic::base::names::matches;
 use aic::compare::{Impact, Side, compare};
 use aic::project::Disk;
 
-use crate::common::{StringMap, build_bundle};
-
-const DESIGNS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/0.5.0");
-const BUNDLES: &[u8] = include_bytes!("../data/bundles-0.5.0.tar.xz");
-const SECTION: &str = "## Upgrade from 0.5 to 0.6\n";
+use crate::common::{build_bundle, releases};
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Correction {
+    releases: &'static str,
     heading: &'static str,
     files: &'static str,
     design: &'static str,
@@ -25,48 +21,44 @@ fn corrections() -> Vec<Correction> {
     for line in
         include_str!("../data/corrections.txt").lines().filter(|line| !line.starts_with('#'))
     {
-        let [heading, files, designs] = Vec::from_iter(line.split(" | "))[..] else {
-            panic!("`{line}` does not have three columns");
+        let [releases, heading, files, designs] = Vec::from_iter(line.split(" | "))[..] else {
+            panic!("`{line}` does not have four columns");
         };
-        all.extend(designs.split(' ').map(|design| Correction { heading, files, design }));
+        all.extend(designs.split(' ').map(|design| Correction {
+            releases,
+            heading,
+            files,
+            design,
+        }));
     }
     all
 }
 
-fn released_bundles() -> BTreeMap<String, StringMap> {
-    let mut archive = Vec::new();
-    lzma_rs::xz_decompress(&mut &*BUNDLES, &mut archive).unwrap();
-
-    let mut bundles: BTreeMap<String, StringMap> = BTreeMap::new();
-    for entry in tar::Archive::new(&archive[..]).entries().unwrap() {
-        let entry = entry.unwrap();
-        let path = String::from_utf8(entry.path_bytes().into()).unwrap();
-        let (design, file) = path.split_once("/build/").unwrap();
-        if entry.header().entry_type().is_file() && !file.starts_with(".aic-") {
-            let text = std::io::read_to_string(entry).unwrap();
-            bundles.entry(design.into()).or_default().insert(file.into(), text);
-        }
-    }
-    bundles
-}
-
 #[test]
 fn only_listed_corrections_disturb_a_locked_cluster() {
-    let corrections = corrections();
+    releases::RELEASES.into_iter().for_each(compare_with_release);
+}
+
+fn compare_with_release(release: &str) {
+    let mut corrections = corrections();
+    corrections.retain(|own| own.releases.contains(release));
     let mut unused = BTreeSet::from_iter(&corrections);
     let mut unlisted = BTreeSet::new();
 
-    let bundles = released_bundles();
-    assert_eq!(bundles.len(), std::fs::read_dir(DESIGNS).unwrap().count());
-    for (design, old) in &bundles {
-        let files = Disk { root: Path::new(DESIGNS).join(design) };
+    let (designs, bundles) = (releases::designs(release), releases::bundles(release));
+    assert_eq!(bundles.len(), std::fs::read_dir(&designs).unwrap().count());
+    for (design, old) in bundles {
+        let mut old = old.clone();
+        old.retain(|file, _| !file.starts_with(".aic-"));
+
+        let files = Disk { root: designs.join(design) };
         let c =
             aic::check(&files, "cluster.aic", Default::default(), &Default::default()).compilation;
         assert!(c.design.lock.exists, "{design} has no lock file");
 
         let new = build_bundle(&c);
         let [old, new] =
-            [old, &new].map(|texts| Side { paths: texts.keys().cloned().collect(), texts });
+            [&old, &new].map(|texts| Side { paths: texts.keys().cloned().collect(), texts });
         let comparison = compare(&old, &new).unwrap();
         assert!(comparison.losses.is_empty(), "{design}: {:?}", comparison.losses);
 
@@ -76,7 +68,7 @@ fn only_listed_corrections_disturb_a_locked_cluster() {
             match corrections.iter().find(covers) {
                 Some(correction) => unused.remove(correction),
                 None => unlisted.insert(format!(
-                    "{design}: {} ({})",
+                    "{release} {design}: {} ({})",
                     change.file,
                     change.impact.as_str()
                 )),
@@ -90,8 +82,7 @@ fn only_listed_corrections_disturb_a_locked_cluster() {
 
 #[test]
 fn each_correction_has_an_upgrade_note() {
-    let (_, notes) = include_str!("../../docs/upgrading.md").split_once(SECTION).unwrap();
-    let (notes, _) = notes.split_once("\n## ").unwrap();
+    let notes = include_str!("../../docs/upgrading.md");
     for Correction { heading, .. } in corrections() {
         assert!(notes.contains(&format!("\n### {heading}\n")), "no section `{heading}`");
     }

@@ -5,6 +5,7 @@ pub mod bundle;
 pub mod cases;
 pub mod edits;
 pub mod recorded;
+pub mod releases;
 pub mod schemas;
 
 use std::collections::BTreeMap;

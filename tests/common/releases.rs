@@ -1,0 +1,36 @@
+//! The locked examples of the last two releases, and the bundles that those releases built.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use super::{Cache, StringMap};
+
+pub const RELEASES: [&str; 2] = ["0.5.0", "0.6.0"];
+
+pub fn designs(release: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(release)
+}
+
+/// The files of each bundle, by the name of its design.
+pub fn bundles(release: &str) -> &'static BTreeMap<String, StringMap> {
+    static BUNDLES: Cache<BTreeMap<String, StringMap>> = Cache::new();
+    BUNDLES.get(release, || unpack(release))
+}
+
+fn unpack(release: &str) -> BTreeMap<String, StringMap> {
+    let path = format!("{}/tests/data/bundles-{release}.tar.xz", env!("CARGO_MANIFEST_DIR"));
+    let mut archive = Vec::new();
+    lzma_rs::xz_decompress(&mut &*std::fs::read(path).unwrap(), &mut archive).unwrap();
+
+    let mut bundles: BTreeMap<String, StringMap> = BTreeMap::new();
+    for entry in tar::Archive::new(&archive[..]).entries().unwrap() {
+        let entry = entry.unwrap();
+        let path = String::from_utf8(entry.path_bytes().into()).unwrap();
+        let (design, file) = path.split_once("/build/").unwrap();
+        if entry.header().entry_type().is_file() {
+            let text = std::io::read_to_string(entry).unwrap();
+            bundles.entry(design.into()).or_default().insert(file.into(), text);
+        }
+    }
+    bundles
+}
