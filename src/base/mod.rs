@@ -5,6 +5,7 @@ pub mod diagnostic;
 pub(crate) mod diff;
 pub(crate) mod endpoint;
 pub mod escape;
+pub(crate) mod exact;
 pub(crate) mod image;
 pub(crate) mod k8s_quantity;
 pub mod names;

@@ -4,6 +4,8 @@
 use num_rational::Ratio;
 use num_traits::{CheckedAdd, CheckedDiv, CheckedMul, CheckedSub, Signed, Zero};
 
+use super::exact;
+
 /// An exact number.
 pub type Rational = Ratio<i128>;
 
@@ -306,6 +308,23 @@ impl Quantity {
         Self { unit: find_unit("GiB"), ..Self::bytes(bytes) }
     }
 
+    /// The source syntax of the quantity. Unlike `Display`, it does not round.
+    pub(crate) fn exact_text(&self) -> String {
+        if self.dimension == Dimension::Ratio && self.unit.is_none() {
+            if *self.value.denom() <= 64 {
+                return self.to_string();
+            }
+            return format!("{}:1", exact::text(self.value));
+        }
+
+        let unit = self.unit.unwrap_or_else(|| best_unit(self.value, self.dimension));
+        let factor = Rational::new(unit.factor.0, unit.factor.1);
+        match self.value.checked_div(&factor) {
+            Some(number) => exact::text(number) + unit.name,
+            None => format!("{}{}", to_f64(self.value) / to_f64(factor), unit.name),
+        }
+    }
+
     /// The same amount, printed in `like`'s unit.
     #[must_use]
     pub fn like(mut self, like: &Quantity) -> Self {
@@ -406,6 +425,17 @@ fn best_unit(value: Rational, dimension: Dimension) -> &'static Unit {
         .max_by_key(|unit| Rational::new(unit.factor.0, unit.factor.1))
         .or_else(|| units().min_by_key(|unit| Rational::new(unit.factor.0, unit.factor.1)))
         .unwrap_or(&UNITS[0])
+}
+
+/// Parses a number that may have an exponent, as in `2e-5`. Returns `None` on i128 overflow.
+pub(crate) fn parse_scientific(text: &str) -> Option<Rational> {
+    let Some((significand, exponent)) = text.split_once(['e', 'E']) else {
+        return parse_number(text);
+    };
+
+    let exponent: i32 = exponent.parse().ok()?;
+    let power = Rational::from_integer(10_i128.checked_pow(exponent.unsigned_abs())?);
+    arithmetic(parse_number(significand)?, if exponent < 0 { '/' } else { '*' }, power).ok()
 }
 
 /// Parses an exact number with optional `_` separators and fraction. Returns `None` on i128

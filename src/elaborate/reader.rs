@@ -64,7 +64,8 @@ impl Source for Reader<'_, '_> {
     }
 
     fn quantity(&self, field: &str) -> Option<Quantity> {
-        if let Some(Value::Quantity(q)) = self.value(field) { Some(q) } else { None }
+        let Value::Quantity(quantity) = self.value(field)? else { return None };
+        Some(crate::lang::numbers::with_report_unit(quantity))
     }
 
     fn cidr(&self, field: &str) -> Option<IpNet> {

@@ -89,7 +89,7 @@ impl Lang<'_> {
     /// Returns the diagnostics of an expression without reporting them.
     fn diagnostics_of(&self, expr: &Expr, env: &Env) -> Vec<Diagnostic> {
         let before = std::mem::take(&mut *self.report.borrow_mut());
-        self.eval(expr, env, None);
+        self.message(expr, env);
         std::mem::replace(&mut *self.report.borrow_mut(), before).diagnostics
     }
 
@@ -101,7 +101,7 @@ impl Lang<'_> {
             *more += 1;
             return;
         }
-        let message = message.and_then(|message| self.eval(message, env, None).text());
+        let message = message.and_then(|message| self.message(message, env));
         let sides = self.operand_notes(condition, env);
         let diagnostic = fault::failed_assert(message, subject, condition.span, &sides);
         self.failed_asserts.borrow_mut().insert(key, (diagnostic, 0));

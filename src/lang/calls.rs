@@ -62,8 +62,8 @@ impl Lang<'_> {
         }
         let mut result = builtin(name, &values);
         if result.is_none() {
-            // The arguments may be table cells that contain numbers.
-            let read = |value: &Value| self.cell_as_number(value.clone(), env);
+            // Table cells and ratios can also be numbers.
+            let read = |value: &Value| self.cell_as_number(value.clone(), env).into_plain();
             for value in &mut values {
                 *value = match &*value {
                     Value::List(list) => Value::list(list.iter().map(read).collect()),

@@ -9,8 +9,8 @@ use super::entity::{Entity, Selection};
 use super::texts::{is_image, is_label, is_version};
 use super::types::intern_type;
 use super::value::{Node, RecordValue, Value};
-use super::{Lang, fault, kinds};
-use crate::base::{Dimension, Quantity, Rational, Span};
+use super::{Lang, fault, kinds, numbers};
+use crate::base::{Dimension, Rational, Span};
 use crate::schema::{Shape, Type};
 use crate::syntax::is_word_char;
 
@@ -43,6 +43,7 @@ impl Lang<'_> {
     }
 
     fn convert_number(&self, value: Value, ty: &Type, span: Span) -> Value {
+        let value = if matches!(ty, Type::Int | Type::Float) { value.into_plain() } else { value };
         match (ty, value) {
             (Type::Bool, value @ Value::Bool(_))
             | (Type::Int | Type::Amount, value @ Value::Int(_))
@@ -50,9 +51,9 @@ impl Lang<'_> {
             (Type::Float, Value::Int(n)) => Value::Float(Rational::from_integer(n.into())),
             (Type::Int, Value::Float(number)) => self.convert_integer(number, span),
             (Type::Quantity(Dimension::Ratio), Value::Int(n)) => {
-                ratio(Rational::from_integer(n.into()))
+                numbers::fraction(Rational::from_integer(n.into()))
             }
-            (Type::Quantity(Dimension::Ratio), Value::Float(number)) => ratio(number),
+            (Type::Quantity(Dimension::Ratio), Value::Float(number)) => numbers::fraction(number),
             (_, Value::Quantity(amount)) if accepts_dimension(ty, amount.dimension) => {
                 Value::Quantity(amount)
             }
@@ -352,10 +353,6 @@ fn image_help(text: &str) -> &'static str {
     } else {
         "write a reference such as `\"registry.example.com/team/name:tag\"`"
     }
-}
-
-fn ratio(number: Rational) -> Value {
-    Value::Quantity(Quantity::new(number, Dimension::Ratio))
 }
 
 fn accepts_dimension(ty: &Type, dimension: Dimension) -> bool {

@@ -12,7 +12,7 @@ use std::rc::Rc;
 
 impl Lang<'_> {
     pub(super) fn convert_data(&self, value: Value, span: Span) -> Value {
-        match value {
+        match value.into_plain() {
             Value::Record(record) => self.data_entries(&self.entries(&record.items, &record.env)),
             Value::List(list) => Value::list(
                 list.iter().map(|item| self.convert(item.clone(), &Type::Data, span)).collect(),
@@ -81,7 +81,7 @@ impl Value {
         Some(match self {
             Value::Bool(flag) => (*flag).into(),
             Value::Int(number) => (*number).into(),
-            Value::Float(number) => crate::base::quantity::to_f64(*number).into(),
+            Value::Float(number) => crate::base::exact::float(*number).into(),
             Value::Word(word) if &**word == "null" => Json::Null,
             Value::Quantity(size) if size.dimension == Dimension::Bytes => {
                 crate::base::quantity::format_bytes(size.whole()).into()

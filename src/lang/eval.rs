@@ -5,12 +5,13 @@ use std::rc::Rc;
 
 use ipnet::IpNet;
 
+use super::strings::Audience;
 use super::value::{Env, RecordValue, Value};
 use super::{Lang, fault};
 use crate::base::quantity::{Unit, arithmetic, find_unit, spoken_unit};
 use crate::base::{Dimension, Quantity, Rational, Span};
 use crate::schema::Type;
-use crate::syntax::ast::{Expr, ExprKind, Name, Piece, TypeExpr};
+use crate::syntax::ast::{Expr, ExprKind, Name, TypeExpr};
 
 /// The evaluation step limit. A design with 12,500 hosts needs 33,000 steps.
 const MAX_STEPS: usize = 5_000_000;
@@ -25,12 +26,12 @@ impl Lang<'_> {
     /// Evaluates the value of a map entry. In a map of strings, a number stays as it is written.
     pub(super) fn eval_entry(&self, expr: &Expr, env: &Env, ty: &Type) -> Value {
         let value = self.interpret(self.eval(expr, env, Some(ty)), expr, env, Some(ty));
-        let text = match (&*expr.kind, &value) {
+        let text = match (&*expr.kind, value.clone().into_plain()) {
             _ if !matches!(ty, Type::String) => None,
             (ExprKind::Int(_) | ExprKind::Float(_), _) => {
                 Some(self.text_at(expr.span).replace('_', ""))
             }
-            (_, Value::Int(_) | Value::Float(_) | Value::Bool(_)) => value.text(),
+            (_, Value::Int(_) | Value::Float(_) | Value::Bool(_)) => value.exact_text(),
             _ => None,
         };
         text.map_or_else(|| self.convert(value, ty, expr.span), |own| Value::Text(own.into()))
@@ -71,7 +72,7 @@ impl Lang<'_> {
             ExprKind::Ratio(r) => Value::Quantity(Quantity::new(*r, Dimension::Ratio)),
             ExprKind::Address(text) => self.address(text, expr.span),
             ExprKind::Text(pieces) => {
-                let text = self.text(pieces, expr.span, env);
+                let text = self.string(pieces, expr.span, env, Audience::Program);
                 if self.tables.borrow().contains(&expr.span.file) {
                     self.record_origin(&text, expr.span);
                 }
@@ -132,52 +133,6 @@ impl Lang<'_> {
             text.parse::<IpAddr>().map(Value::Ip).ok()
         };
         value.unwrap_or_else(|| self.poison(fault::invalid_address(text, span)))
-    }
-
-    /// Evaluates a string with interpolation.
-    fn text(&self, pieces: &[Piece], span: Span, env: &Env) -> Value {
-        let (mut out, mut quiet) = (String::new(), None);
-        for piece in pieces {
-            let (hole, width) = match piece {
-                Piece::Text(text) => {
-                    out.push_str(text);
-                    continue;
-                }
-                Piece::Hole(hole, width) => (hole, *width),
-            };
-            let value = self.eval(hole, env, None);
-            if value.is_quiet() {
-                quiet = Some(value);
-                continue;
-            }
-            let text = value.text();
-            if !self.spend_steps(text.as_ref().map_or(0, |text| text.len() / 64), span) {
-                return Value::Poison;
-            }
-            if !self.interpolate(&value, text, width, &mut out) {
-                quiet = Some(self.poison(fault::invalid_interpolation(&value, hole.span)));
-            }
-        }
-        quiet.unwrap_or_else(|| Value::Text(out.into()))
-    }
-
-    /// Appends an interpolated value. Returns false if the value cannot be interpolated.
-    fn interpolate(
-        &self,
-        value: &Value,
-        text: Option<String>,
-        width: usize,
-        out: &mut String,
-    ) -> bool {
-        match (value, text) {
-            (Value::Int(n), _) if width > 0 => out.push_str(&format!("{n:0width$}")),
-            (_, Some(text)) if width == 0 => out.push_str(&text),
-            (Value::Selection(selection), _) if selection.single => {
-                out.extend(selection.flat().map(|entity| self.entity_name(entity)))
-            }
-            _ => return false,
-        }
-        true
     }
 
     fn list(&self, elements: &[(bool, Expr)], env: &Env, want: Option<&Type>) -> Value {

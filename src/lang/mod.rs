@@ -27,6 +27,7 @@ mod modules;
 mod names;
 #[doc(hidden)]
 pub mod node;
+pub(crate) mod numbers;
 mod object;
 mod operators;
 mod parameters;
@@ -38,6 +39,7 @@ pub mod references;
 mod revised;
 pub mod stdlib;
 mod steps;
+mod strings;
 pub mod systems;
 mod tables;
 mod texts;

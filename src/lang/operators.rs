@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::rc::Rc;
 
 use super::value::{Env, Value};
-use super::{Lang, fault};
+use super::{Lang, fault, numbers};
 use crate::base::quantity::{ArithmeticFault, arithmetic, combine};
 use crate::base::{Dimension, Quantity, Rational, Span};
 use crate::syntax::ast::{Expr, ExprKind, Operator};
@@ -245,9 +245,33 @@ impl Lang<'_> {
         let (Some(x), Some(y)) = (a.number(), b.number()) else {
             return self.poison(fault::not_numbers(operation, op));
         };
-        combine(a.dimension(), op.sign(), b.dimension())
-            .and_then(|dimension| result(a, b, op, dimension, arithmetic(x, op.sign(), y)?))
-            .unwrap_or_else(|error| self.poison(fault::arithmetic_error(error, operation, op)))
+        let calculate = |a: &Value, b: &Value| {
+            let dimension = combine(a.dimension(), op.sign(), b.dimension())?;
+            result(a, b, op, dimension, arithmetic(x, op.sign(), y)?)
+        };
+
+        match calculate(a, b)
+            .or_else(|_| calculate(&a.clone().into_plain(), &b.clone().into_plain()))
+        {
+            Ok(Value::Quantity(product)) if self.takes_share(operation) => {
+                numbers::share(product.value)
+            }
+            Ok(value) => value,
+            Err(error) => self.poison(fault::arithmetic_error(error, operation, op)),
+        }
+    }
+
+    /// Whether an operation takes a percentage of a number. `x * 100%` converts to one instead.
+    fn takes_share(&self, operation: &Operation<'_>) -> bool {
+        let Operation { operator: Operator::Multiply, left, right, .. } = operation else {
+            return false;
+        };
+
+        let (percentage, other) =
+            if left.value.is_percentage() { (left, right) } else { (right, left) };
+        percentage.value.is_percentage()
+            && other.value.dimension().is_none()
+            && self.text_at(percentage.span) != "100%"
     }
 }
 
@@ -301,7 +325,8 @@ fn in_unit_of(a: &Value, b: &Value, value: Rational, dimension: Dimension) -> Qu
     for side in [a, b] {
         if let Value::Quantity(q) = side
             && q.dimension == dimension
-            && quantity.unit.is_none()
+            && !Value::Quantity(quantity).is_share()
+            && quantity.unit.is_none_or(|unit| unit.name.is_empty())
         {
             quantity = quantity.like(q);
         }

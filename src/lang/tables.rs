@@ -10,7 +10,7 @@ use crate::base::names::kubernetes_name;
 use crate::base::sheet::{self, Cell};
 use crate::base::{Diagnostic, Span};
 use crate::schema::Type;
-use crate::syntax::ast::{Block, Expr, ExprKind, Item, ItemKind, Name, Piece};
+use crate::syntax::ast::{Block, Expr, ExprKind, Item, ItemKind, Name, Operator, Piece};
 
 pub type Key = (String, Rc<str>, Rc<str>);
 
@@ -295,13 +295,20 @@ fn literal(cell: &str, at: Span) -> Option<Expr> {
         return Some(Expr { span: at, kind: Rc::new(ExprKind::Bool(boolean)) });
     }
 
-    let parsed = crate::syntax::parse_expression(at.file, &join_unit(cell))?;
+    let text = join_unit(cell);
+    let parsed =
+        crate::syntax::parse_expression(at.file, text.strip_prefix(['-', '+']).unwrap_or(&text))?;
     let is_known = match &*parsed.kind {
         ExprKind::Quantity(_, unit) => crate::base::quantity::find_unit(unit).is_some(),
-        ExprKind::Int(_) | ExprKind::Float(_) | ExprKind::Address(_) => true,
+        ExprKind::Int(_) | ExprKind::Float(_) | ExprKind::Ratio(_) | ExprKind::Address(_) => true,
         _ => false,
     };
-    is_known.then_some(Expr { span: at, ..parsed })
+
+    let unsigned = is_known.then_some(Expr { span: at, ..parsed })?;
+    if text.starts_with('-') {
+        return Some(Expr { span: at, kind: Rc::new(ExprKind::Unary(Operator::Negate, unsigned)) });
+    }
+    Some(unsigned)
 }
 
 fn cell_help(text: &str) -> &'static str {

@@ -170,13 +170,16 @@ impl Value {
         }
     }
 
-    /// Formats the value for string interpolation and hover. Returns `None` if the value has no
-    /// string form, such as a list.
+    /// Formats the value for messages and hover, which can round it. Returns `None` if the value
+    /// has no string form, such as a list.
     pub fn text(&self) -> Option<String> {
         Some(match self {
             Value::Bool(b) => b.to_string(),
             Value::Int(n) => n.to_string(),
-            Value::Float(r) => crate::base::quantity::decimal(*r, 4),
+            Value::Float(r) => super::numbers::display(*r),
+            Value::Quantity(q) if q.unit.is_some_and(|unit| unit.name.is_empty()) => {
+                super::numbers::display(q.value)
+            }
             Value::Quantity(q) => q.to_string(),
             Value::Text(s) | Value::Word(s) => s.to_string(),
             Value::Ip(ip) => ip.to_string(),

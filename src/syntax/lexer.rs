@@ -159,6 +159,7 @@ fn number_len(text: &str) -> usize {
 fn continues_number(text: &str, at: usize) -> bool {
     match text.as_bytes().get(at) {
         Some(b'.' | b':') => is_digit(text, at + 1),
+        Some(b'+' | b'-') => is_digit(text, at + 1) && ends_in_exponent_mark(&text[..at]),
         // A rate unit or a CIDR prefix length.
         Some(b'/') => {
             is_seconds_unit(&text[at + 1..])
@@ -167,6 +168,12 @@ fn continues_number(text: &str, at: usize) -> bool {
         Some(byte) => byte.is_ascii_alphanumeric() || *byte == b'_',
         None => false,
     }
+}
+
+/// Whether `text` is the start of a number such as `2e-5`, up to the sign.
+fn ends_in_exponent_mark(text: &str) -> bool {
+    let Some(significand) = text.strip_suffix(['e', 'E']) else { return false };
+    significand.bytes().all(|byte| byte.is_ascii_digit() || matches!(byte, b'.' | b'_'))
 }
 
 fn is_digit(text: &str, at: usize) -> bool {

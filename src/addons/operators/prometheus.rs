@@ -5,8 +5,7 @@ use serde_json::{Value, json};
 use super::{Existing, Operator, Wave, replicas};
 use super::{Size, size};
 use crate::addons::{Context, Release};
-use crate::base::quantity::decimal;
-use crate::base::{Diagnostic, Quantity, Rational, Severity};
+use crate::base::{Diagnostic, Severity};
 use crate::design::{Defaults, Gitops, PartKind, Storage};
 use crate::versions;
 
@@ -179,8 +178,13 @@ fn server(c: &Context) -> Value {
 }
 
 fn retention(c: &Context) -> String {
-    let hours = |time: Quantity| decimal(time.value / Rational::from_integer(3600), 0);
-    c.design.cluster.retention.map_or("15d".to_owned(), |time| format!("{}h", hours(time)))
+    let Some(time) = c.design.cluster.retention else { return "15d".into() };
+
+    // Prometheus reads no fractions.
+    match time.value.ceil().to_integer() {
+        seconds if seconds % 3600 == 0 => format!("{}h", seconds / 3600),
+        seconds => format!("{seconds}s"),
+    }
 }
 
 /// The first part of a storage that suits Prometheus. Prometheus does not support NFS.

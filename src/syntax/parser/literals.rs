@@ -2,7 +2,7 @@
 
 use super::super::ast::{Expr, ExprKind, Piece};
 use super::Parser;
-use crate::base::quantity::{arithmetic, parse_number};
+use crate::base::quantity::{arithmetic, parse_number, parse_scientific};
 use crate::base::{Diagnostic, Rational, Span};
 
 /// The delimiter of a multiline string.
@@ -36,6 +36,7 @@ impl NumberLexer<'_> {
             .map(LiteralKind::Int)
             .or_else(address)
             .or_else(|| self.ratio().map(LiteralKind::Ratio))
+            .or_else(|| self.scientific().map(LiteralKind::Float))
             .or_else(quantity)
             .or_else(|| self.float().map(LiteralKind::Float))
             .or_else(|| self.int().map(LiteralKind::Int))
@@ -134,6 +135,14 @@ impl NumberLexer<'_> {
         if is_rate { at + 2 } else { at }
     }
 
+    /// `2e-5`.
+    fn scientific(&self) -> Option<usize> {
+        let mark = self.number(0).filter(|mark| matches!(self.byte(*mark), b'e' | b'E'))?;
+        let digits = mark + 1 + usize::from(matches!(self.byte(mark + 1), b'+' | b'-'));
+        let end = self.scan_while(digits, usize::MAX, u8::is_ascii_digit);
+        (end > digits && !self.continues(end)).then_some(end)
+    }
+
     /// `0.5`.
     fn float(&self) -> Option<usize> {
         let point = self.digits(0).filter(|point| self.byte(*point) == b'.')?;
@@ -203,7 +212,16 @@ impl<'a> Parser<'a> {
 
     fn float(&mut self, length: usize) -> ExprKind {
         let (text, span) = self.token(length);
-        self.number(text, span).map_or(ExprKind::Broken, ExprKind::Float)
+        if let Some(number) = parse_scientific(text) {
+            return ExprKind::Float(number);
+        }
+
+        self.diagnostics.push(
+            Diagnostic::error("AIC0207", "this number has too many digits")
+                .at(span, "here")
+                .help("use at most 38 digits and an exponent from -38 to 38, or write a string"),
+        );
+        ExprKind::Broken
     }
 
     fn number(&mut self, text: &str, span: Span) -> Option<Rational> {
