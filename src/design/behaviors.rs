@@ -163,4 +163,7 @@ impl Defaults {
 
     /// Without block storage, Prometheus uses CephFS, or the disk of the only untainted node.
     pub(crate) const METRICS_ON_FILE_STORAGE: Self = Self::Fifth;
+
+    /// Snapshots with `every = 7d` run on Sundays, instead of on every seventh day of a month.
+    pub(crate) const WEEKLY_SNAPSHOTS: Self = Self::Sixth;
 }

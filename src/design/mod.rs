@@ -37,6 +37,7 @@ mod products;
 mod racks;
 mod reach;
 mod routes;
+pub(crate) mod schedule;
 pub(crate) mod schedulers;
 pub(crate) mod server_options;
 mod services;

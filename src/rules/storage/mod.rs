@@ -20,6 +20,7 @@ pub(super) mod pinned_volume;
 pub(super) mod public_registry;
 pub(super) mod restore_time;
 pub(super) mod second_ceph;
+mod snapshot_interval;
 pub(super) mod split_volume;
 pub(super) mod stale_listing;
 pub(super) mod storage_demand;
@@ -69,6 +70,7 @@ pub static RULES: &[&Rule] = &[
     &unbound_claim::RULE,
     &unused_volume::RULE,
     &existing_data::RULE,
+    &snapshot_interval::RULE,
 ];
 
 /// Returns the workloads that write checkpoints, with their checkpoint settings.

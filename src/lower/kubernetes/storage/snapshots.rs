@@ -11,7 +11,7 @@ use super::super::super::object::Document;
 use super::super::Input;
 use super::{ceph, class_of, namespaces};
 use crate::base::Quantity;
-use crate::base::quantity::to_f64;
+use crate::design::schedule::Schedule;
 use crate::design::{Design, PartKind, Volume};
 
 /// The label that a SnapshotSchedule uses to select its PVC.
@@ -44,16 +44,6 @@ fn ceph_parameters(driver: &str) -> StringMap {
         ("csi.storage.k8s.io/snapshotter-secret-namespace", ceph::NAMESPACE),
         ("clusterID", ceph::NAMESPACE),
     ])
-}
-
-/// A cron expression that approximates the interval. The cycle restarts each hour, day or month.
-fn schedule(seconds: f64) -> String {
-    let minutes = (seconds / 60.0).round().max(5.0) as i64;
-    match minutes {
-        ..60 => format!("*/{minutes} * * * *"),
-        60..1440 => format!("0 */{} * * *", minutes / 60),
-        _ => format!("0 3 */{} * *", (minutes / 1440).min(28)),
-    }
 }
 
 /// The VolumeSnapshotClasses and SnapshotSchedules for all volumes.
@@ -99,8 +89,15 @@ fn snapshot_schedule(
     namespace: &str,
     class: &str,
 ) -> Document {
+    let Schedule { cron, is_exact } = Schedule::every(every, &input.design().lock);
+    let reason = if is_exact {
+        format!("Takes a snapshot every {every}.")
+    } else {
+        format!("Only approximates an interval of {every}.")
+    };
+
     let spec = SnapshotScheduleSpec {
-        schedule: schedule(to_f64(every.value)),
+        schedule: cron,
         claim_selector: labelled(NAME, &volume.name),
         retention: Retention { max_count: keep },
         snapshot_template: SnapshotTemplate { snapshot_class_name: class.to_owned() },
@@ -110,17 +107,5 @@ fn snapshot_schedule(
         .maker
         .namespaced((&volume.at, "snapshots"), namespace, &volume.name, object)
         .from("/spec/retention/maxCount", volume.at.set("snapshots.keep"))
-        .because("/spec/schedule", format!("Takes a snapshot every {every}."))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::schedule;
-
-    #[test]
-    fn intervals_become_the_nearest_cron_expression() {
-        assert_eq!(schedule(900.0), "*/15 * * * *");
-        assert_eq!(schedule(3600.0 * 6.0), "0 */6 * * *");
-        assert_eq!(schedule(86_400.0 * 7.0), "0 3 */7 * *");
-    }
+        .because("/spec/schedule", reason)
 }

@@ -1,0 +1,32 @@
+use crate::base::{Report, Severity};
+use crate::design::schedule::Schedule;
+use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+
+pub static RULE: Rule = Rule {
+    code: "AIC1231",
+    severity: Severity::Warning,
+    summary: "cron schedule cannot express the snapshot interval",
+    since: "0.7.0",
+    check: Plain(check),
+    in_yaml: Unwritable("snapshots"),
+    ..rule!("snapshot-interval")
+};
+
+fn check(cx: &Context, report: &mut Report) {
+    let lock = &cx.design.lock;
+    for (_, volume) in cx.volumes() {
+        let Some((every, _)) = volume.snapshots else { continue };
+        let Schedule { cron, is_exact: false } = Schedule::every(every, lock) else { continue };
+
+        let message = format!(
+            "volume `{}` requests a snapshot every {every}, but gets the schedule `{cron}`",
+            volume.name
+        );
+        report.push(
+            RULE.diagnostic(message)
+                .at(volume.at.field("snapshots.every"), "requested here")
+                .why("a cron schedule restarts each hour, day or month, and `keep` counts its runs")
+                .suggest(volume.at.edit("snapshots.every", Schedule::exact_interval(every, lock))),
+        );
+    }
+}
