@@ -260,7 +260,7 @@ fn run_stages(
     if planned.topology.fabrics.iter().any(|fabric| fabric.fault.is_some()) {
         found.diagnostics.retain(|diagnostic| diagnostic.code != "AIC0122");
     }
-    rate_unknown_values(&planned.design, &mut found.diagnostics);
+    rate_new_errors(&planned.design, &mut found.diagnostics);
     found.extend(report.diagnostics);
     finished.counters.links = planned.topology.links.len();
     finished.counters.rules = rules;
@@ -270,11 +270,17 @@ fn run_stages(
     (compilation, deferred_drop)
 }
 
-/// An error of the evaluation would stop every project. So an unknown value becomes one only here,
-/// where older projects can keep building unless the API server rejects the result.
-fn rate_unknown_values(design: &Design, diagnostics: &mut [Diagnostic]) {
-    for unknown in diagnostics.iter_mut().filter(|own| own.code == lang::codes::UNKNOWN_VALUE) {
-        unknown.severity = Severity::Error;
+/// An error of the evaluation would stop every project. So a mistake that older versions accepted
+/// becomes one only here, where older projects keep building unless the API server rejects it.
+fn rate_new_errors(design: &Design, diagnostics: &mut [Diagnostic]) {
+    for found in diagnostics
+        .iter_mut()
+        .filter(|own| own.since.is_some() && lang::codes::language_code(own.code).is_some())
+    {
+        found.severity = Severity::Error;
+        if found.code != lang::codes::UNKNOWN_VALUE {
+            continue;
+        }
 
         let images = design
             .workloads
@@ -282,8 +288,8 @@ fn rate_unknown_values(design: &Design, diagnostics: &mut [Diagnostic]) {
             .filter(|own| own.image.is_empty())
             .map(|own| own.at.set("image"));
         let sizes = design.volumes.iter().map(|own| own.at.set("size"));
-        if images.chain(sizes).flatten().any(|field| unknown.points_into(field)) {
-            unknown.since = None;
+        if images.chain(sizes).flatten().any(|field| found.points_into(field)) {
+            found.since = None;
         }
     }
 }

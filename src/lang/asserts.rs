@@ -57,11 +57,13 @@ impl Lang<'_> {
     }
 
     fn check_assert(&self, condition: &Expr, message: Option<&Expr>, env: &Env) {
-        match self.eval(condition, env, Some(&Type::Bool)) {
+        let (result, is_corrected) =
+            self.corrections.watch(|| self.eval(condition, env, Some(&Type::Bool)));
+        match result {
             Value::Bool(true) => {
                 message.into_iter().for_each(|message| self.check_names(message, env))
             }
-            Value::Bool(false) => self.record_failed_assert(condition, message, env),
+            Value::Bool(false) => self.record_failed_assert(condition, message, env, is_corrected),
             Value::Unknown if !self.has_errors() => self.report_unchecked(condition, env),
             value if value.is_quiet() => {}
             other => self.error(fault::assert_not_bool(&other, condition.span)),
@@ -82,19 +84,20 @@ impl Lang<'_> {
     /// they may occur only while the assert passes.
     fn check_names(&self, message: &Expr, env: &Env) {
         if self.checked_spans.borrow_mut().insert(message.span) {
-            self.errors(self.diagnostics_of(message, env).into_iter().filter(is_unknown_name));
+            let (_, found) = self.capture(|| self.message(message, env));
+            self.errors(found.into_iter().filter(is_unknown_name));
         }
     }
 
-    /// Returns the diagnostics of an expression without reporting them.
-    fn diagnostics_of(&self, expr: &Expr, env: &Env) -> Vec<Diagnostic> {
-        let before = std::mem::take(&mut *self.report.borrow_mut());
-        self.message(expr, env);
-        std::mem::replace(&mut *self.report.borrow_mut(), before).diagnostics
-    }
-
     /// Records a failed assert. All elements of one declaration share one diagnostic.
-    fn record_failed_assert(&self, condition: &Expr, message: Option<&Expr>, env: &Env) {
+    /// `is_new` says that the assert may have passed in version 0.6.
+    fn record_failed_assert(
+        &self,
+        condition: &Expr,
+        message: Option<&Expr>,
+        env: &Env,
+        is_new: bool,
+    ) {
         let subject = self.subject(env);
         let key = (condition.span, subject);
         if let Some((_, more)) = self.failed_asserts.borrow_mut().get_mut(&key) {
@@ -103,7 +106,8 @@ impl Lang<'_> {
         }
         let message = message.and_then(|message| self.message(message, env));
         let sides = self.operand_notes(condition, env);
-        let diagnostic = fault::failed_assert(message, subject, condition.span, &sides);
+        let mut diagnostic = fault::failed_assert(message, subject, condition.span, &sides);
+        diagnostic.since = is_new.then_some(super::corrections::VERSION);
         self.failed_asserts.borrow_mut().insert(key, (diagnostic, 0));
     }
 
@@ -120,7 +124,8 @@ impl Lang<'_> {
     }
 
     fn operand_note(&self, operand: &Expr, env: &Env) -> Option<String> {
-        let value = match self.eval(operand, env, None) {
+        // An alternative of a choice has no meaning outside its comparison.
+        let value = match self.capture(|| self.eval(operand, env, None)).0 {
             Value::List(items) if !items.is_empty() => {
                 some_of(&items.iter().map(Value::text).collect::<Option<Vec<_>>>()?)
             }

@@ -70,8 +70,6 @@ pub(super) fn builtin(name: &str, values: &[Value]) -> Option<Value> {
     match (name, values) {
         ("count" | "len", [value]) => count(name, value),
         ("sum", [list]) => sum(elements(list)?),
-        ("min", values) => extremum(values, |new, old| new < old),
-        ("max", values) => extremum(values, |new, old| new > old),
         ("any", [list]) => fold_bools(elements(list)?, false, |acc, b| acc || b),
         ("all", [list]) => fold_bools(elements(list)?, true, |acc, b| acc && b),
         ("floor" | "ceil" | "round", [Value::Int(n)]) => Some(Value::Int(*n)),
@@ -137,13 +135,10 @@ fn add(a: &Value, b: &Value) -> Option<Value> {
     }
 }
 
-/// The best value in a list or among the arguments. The first value wins a tie.
-fn extremum(values: &[Value], is_better: fn(Rational, Rational) -> bool) -> Option<Value> {
-    let values = if let [list] = values { elements(list)? } else { values.to_vec() };
-    let numbers: Option<Vec<Rational>> = values.iter().map(Value::number).collect();
-    let numbered = numbers?.into_iter().zip(values);
-    let best = numbered.reduce(|best, new| if is_better(new.0, best.0) { new } else { best });
-    best.map(|(_, value)| value)
+/// The values among which `min` or `max` chooses: its arguments, or the elements of a list.
+pub(super) fn candidates(arguments: &[Value]) -> Option<Vec<Value>> {
+    let values = if let [list] = arguments { elements(list)? } else { arguments.to_vec() };
+    (!values.is_empty()).then_some(values)
 }
 
 fn fold_bools(

@@ -2,12 +2,12 @@
 
 use std::rc::Rc;
 
-use super::builtins::{BUILTINS, anchored_regex, builtin};
+use super::builtins::{BUILTINS, anchored_regex, builtin, candidates};
 use super::names::find_binding;
 use super::value::{Binding, Env, FrameKind, Value, first_unresolved};
 use super::{Lang, fault};
 use crate::base::{Diagnostic, Span};
-use crate::syntax::ast::{Expr, ExprKind, Function};
+use crate::syntax::ast::{Expr, ExprKind, Function, Operator};
 
 impl Lang<'_> {
     /// Evaluates a call.
@@ -54,6 +54,12 @@ impl Lang<'_> {
         }
         if let ("csv", [Value::Text(path)]) = (name, &values[..]) {
             return self.table(path, arguments[0].span, env);
+        }
+        if matches!(name, "min" | "max")
+            && let Some(candidates) = candidates(&values)
+        {
+            let operator = if name == "min" { Operator::Less } else { Operator::Greater };
+            return self.extremum(operator, &candidates, span, env);
         }
         if name == "matches"
             && let Some(diagnostic) = self.prepare_matches_args(&mut values, arguments)

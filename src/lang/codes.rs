@@ -9,6 +9,9 @@ pub(super) const UNKNOWN_MEMBER: &str = "AIC0103";
 pub(super) const ASSERT: &str = "AIC0120";
 pub(crate) const UNKNOWN_VALUE: &str = "AIC0123";
 
+/// The value differs from that of version 0.6. Only older projects see this warning.
+pub(crate) const CORRECTED_VALUE: &str = "AIC0124";
+
 /// Each language diagnostic code with its description.
 pub const LANGUAGE: &[(&str, &str)] = &[
     (SYNTAX_ERROR, "The file has a syntax error. The message shows what the parser expected."),
@@ -60,6 +63,11 @@ pub const LANGUAGE: &[(&str, &str)] = &[
         only the plan assigns. Declare that value.",
     ),
     (
+        CORRECTED_VALUE,
+        "A comparison, name or parameter has another value than in aic 0.6. The warning ends once \
+        aic.toml requires version 0.7.",
+    ),
+    (
         "AIC0201",
         "A unit is unknown, a field is written as a group, or a group is written as a field.",
     ),
@@ -72,6 +80,11 @@ pub const LANGUAGE: &[(&str, &str)] = &[
     ("AIC0208", "A number is not an integer, or a count exceeds its limit."),
     ("AIC0209", "A type name is unknown."),
     ("AIC0210", "A number is outside the allowed range of its field."),
+    (
+        "AIC0211",
+        "Two strings or table cells are compared as text, but the result differs for the numbers \
+        or versions that they contain.",
+    ),
     (
         "AIC1491",
         "`build --schemas`: the cluster's schemas reject an object, or the cluster does not serve \

@@ -148,6 +148,10 @@ impl Lang<'_> {
 
     fn convert_word(&self, value: Value, ty: &Type, span: Span) -> Value {
         match (ty, value) {
+            (Type::Word(words), Value::Word(word)) if !words.contains(&&*word) => {
+                self.new_error(fault::unknown_variant(&word, words, span));
+                Value::Word(word)
+            }
             (_, value @ Value::Word(_)) => value,
             (Type::Word(words), Value::Text(text)) => {
                 self.poison(fault::quoted_word(&text, words, span))

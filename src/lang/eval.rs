@@ -46,7 +46,7 @@ impl Lang<'_> {
     /// Evaluates an expression and converts it to `ty`, if given.
     pub(super) fn eval_as_opt(&self, expr: &Expr, env: &Env, ty: Option<&Type>) -> Value {
         match ty {
-            Some(ty) => self.eval_as(expr, env, ty),
+            Some(ty) => self.typed(self.eval_as(expr, env, ty), ty),
             None => self.eval(expr, env, None),
         }
     }

@@ -14,14 +14,18 @@ impl Lang<'_> {
         compute: impl FnOnce() -> Value,
     ) -> Value {
         if let Some(value) = &*lazy.value.borrow() {
+            self.corrections.note_read(lazy);
             return value.clone();
         }
         if lazy.busy.replace(true) {
             self.report_cycle(name, span);
             return Value::Poison;
         }
-        let value = self.with_stack_frame(span, compute);
+        let (value, is_corrected) = self.corrections.watch(|| self.with_stack_frame(span, compute));
         lazy.busy.set(false);
+        if is_corrected {
+            self.corrections.note_cached(lazy);
+        }
         // Do not cache unknown values before planning, because the plan may provide them.
         if !matches!(value, Value::Unknown) || self.oracle.borrow().is_some() {
             *lazy.value.borrow_mut() = Some(value.clone());

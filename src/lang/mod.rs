@@ -10,7 +10,9 @@ pub mod builtins;
 mod calls;
 pub mod choices;
 pub mod codes;
+mod comparisons;
 mod convert;
+mod corrections;
 mod data;
 pub mod entity;
 mod eval;
@@ -36,12 +38,14 @@ mod plan;
 mod products;
 mod program;
 pub mod references;
+mod relations;
 mod revised;
 pub mod stdlib;
 mod steps;
 mod strings;
 pub mod systems;
 mod tables;
+mod text_types;
 mod texts;
 mod types;
 pub(crate) mod unknowns;
@@ -159,6 +163,8 @@ pub struct Lang<'a> {
     tables: RefCell<rustc_hash::FxHashSet<FileId>>,
     /// The places of the strings in lists and tables, by their address.
     origins: RefCell<FxHashMap<*const u8, (Rc<str>, Span)>>,
+    text_types: RefCell<text_types::Tags<text_types::TextType>>,
+    corrections: corrections::Corrections,
     /// The places of computed names, by module, kind and name.
     computed_names: RefCell<FxHashMap<tables::Key, Span>>,
     modules: RefCell<Vec<Rc<Module>>>,
@@ -254,6 +260,8 @@ impl<'a> Lang<'a> {
             report: RefCell::default(),
             tables: RefCell::default(),
             origins: RefCell::default(),
+            text_types: RefCell::default(),
+            corrections: Default::default(),
             computed_names: RefCell::default(),
             modules: RefCell::default(),
             module_names: RefCell::default(),
@@ -319,6 +327,15 @@ impl<'a> Lang<'a> {
 
     fn errors(&self, diagnostics: impl IntoIterator<Item = Diagnostic>) {
         diagnostics.into_iter().for_each(|diagnostic| self.error(diagnostic));
+    }
+
+    /// Runs `evaluate`, and returns its diagnostics instead of reporting them.
+    fn capture<T>(&self, evaluate: impl FnOnce() -> T) -> (T, Vec<Diagnostic>) {
+        let (before, names) = (self.report.take(), self.unknown.take());
+        let result = evaluate();
+
+        self.unknown.replace(names);
+        (result, self.report.replace(before).diagnostics)
     }
 
     /// Adds a diagnostic and returns poison.

@@ -69,7 +69,7 @@ impl Module {
         self.bindings.borrow().get(name).to_vec()
     }
 
-    fn first(&self, name: &str) -> Option<Rc<Binding>> {
+    pub(super) fn first(&self, name: &str) -> Option<Rc<Binding>> {
         self.bindings.borrow().get(name).first().cloned()
     }
 

@@ -29,7 +29,44 @@ impl Candidate {
     }
 }
 
+/// What a name refers to.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Declared {
+    /// A `let`, a parameter or a variable.
+    Value,
+    Declaration,
+    Nothing,
+}
+
 impl Lang<'_> {
+    /// Classifies a name without evaluating it, or any top-level condition.
+    pub(super) fn declared(&self, name: &str, env: &Env) -> Declared {
+        let is_local = |frame: &FrameKind| match frame {
+            FrameKind::Variable(variable, _) => &**variable == name,
+            FrameKind::Body(bindings) => find_binding(bindings, name).is_some(),
+            _ => false,
+        };
+        if env.frames().any(is_local) {
+            return Declared::Value;
+        }
+
+        let modules = self.modules.borrow();
+        let Some(mut binding) = modules[env.module_id()].first(name) else {
+            return Declared::Nothing;
+        };
+        if let BindingKind::Import { module, .. } = binding.kind {
+            let Some(imported) = modules[module].first(name) else { return Declared::Declaration };
+            binding = imported;
+        }
+
+        match binding.kind {
+            BindingKind::Let { .. } | BindingKind::Param { .. } | BindingKind::Poison => {
+                Declared::Value
+            }
+            _ => Declared::Declaration,
+        }
+    }
+
     /// Resolves a bare name in a scope.
     pub(super) fn name(&self, name: &Rc<str>, span: Span, env: &Env, want: Option<&Type>) -> Value {
         let element = match want {

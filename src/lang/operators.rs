@@ -1,8 +1,6 @@
-//! Evaluates arithmetic, comparison and range operators.
+//! Evaluates arithmetic, logical and range operators.
 
-use std::cmp::Ordering;
 use std::net::IpAddr;
-use std::rc::Rc;
 
 use super::value::{Env, Value};
 use super::{Lang, fault, numbers};
@@ -41,15 +39,10 @@ impl Operation<'_> {
 }
 
 /// Whether table cells count as numbers. Two strings are still compared as text.
-fn needs_numbers(operator: Operator, operands: [&Value; 2]) -> bool {
+pub(super) fn needs_numbers(operator: Operator, operands: [&Value; 2]) -> bool {
     match operator {
         Operator::In => matches!(operands[1], Value::Range(..)),
-        Operator::Add
-        | Operator::Subtract
-        | Operator::Multiply
-        | Operator::Divide
-        | Operator::Range
-        | Operator::RangeInclusive => true,
+
         _ => {
             operands.iter().any(|value| value.number().is_some() || matches!(value, Value::Bool(_)))
         }
@@ -108,14 +101,22 @@ impl Lang<'_> {
         op_span: Span,
         env: &Env,
     ) -> Value {
-        if matches!(operator, Operator::And | Operator::Or) {
-            return self.logical(a, b, operator == Operator::Or, env);
+        match operator {
+            Operator::And | Operator::Or => {
+                return self.logical(a, b, operator == Operator::Or, env);
+            }
+            Operator::Equal
+            | Operator::NotEqual
+            | Operator::Less
+            | Operator::LessEqual
+            | Operator::Greater
+            | Operator::GreaterEqual
+            | Operator::In => return self.comparison(operator, [a, b], op_span, env),
+            _ => {}
         }
-        let mut left = self.eval(a, env, None);
-        let mut right = self.right_operand(&left, b, env);
-        if needs_numbers(operator, [&left, &right]) {
-            [left, right] = [left, right].map(|value| self.cell_as_number(value, env));
-        }
+
+        let [left, right] =
+            [a, b].map(|operand| self.cell_as_number(self.eval(operand, env, None), env));
         if left.is_quiet() {
             return left;
         }
@@ -125,14 +126,6 @@ impl Lang<'_> {
         let left = Operand { value: &left, span: a.span };
         let right = Operand { value: &right, span: b.span };
         self.operate(&Operation { operator, op_span, left, right })
-    }
-
-    /// Evaluates the right operand. If the left operand is an enum value, so is a bare identifier.
-    fn right_operand(&self, left: &Value, right: &Expr, env: &Env) -> Value {
-        match (left, &*right.kind) {
-            (Value::Word(_), ExprKind::Name(name)) => Value::Word(name.clone()),
-            _ => self.eval(right, env, None),
-        }
     }
 
     /// Evaluates `a and b` or `a or b`. An operand equal to `decisive` determines the result.
@@ -152,19 +145,12 @@ impl Lang<'_> {
         match operation.operator {
             Operator::Range => self.range(operation, false),
             Operator::RangeInclusive => self.range(operation, true),
-            Operator::In => self.contains(operation),
-            Operator::Equal => self.compare(operation, Ordering::is_eq),
-            Operator::NotEqual => self.compare(operation, Ordering::is_ne),
-            Operator::Less => self.compare(operation, Ordering::is_lt),
-            Operator::LessEqual => self.compare(operation, Ordering::is_le),
-            Operator::Greater => self.compare(operation, Ordering::is_gt),
-            Operator::GreaterEqual => self.compare(operation, Ordering::is_ge),
             Operator::Add => self.calculate(operation, Arithmetic::Add),
             Operator::Subtract => self.calculate(operation, Arithmetic::Subtract),
             Operator::Multiply => self.calculate(operation, Arithmetic::Multiply),
             Operator::Divide => self.calculate(operation, Arithmetic::Divide),
-            // Logical and unary operators are handled separately.
-            Operator::And | Operator::Or | Operator::Not | Operator::Negate => Value::Poison,
+            // The other operators are handled separately.
+            _ => Value::Poison,
         }
     }
 
@@ -195,29 +181,6 @@ impl Lang<'_> {
             return self.poison(fault::backward_range(from, to, span));
         }
         Value::IpRange(from, to)
-    }
-
-    /// Evaluates `a in b`.
-    fn contains(&self, operation: &Operation<'_>) -> Value {
-        Value::Bool(match (operation.left.value, operation.right.value) {
-            (Value::Int(n), Value::Range(from, to)) => (*from..*to).contains(n),
-            (Value::Ip(ip), Value::Cidr(cidr)) => cidr.contains(ip),
-            (Value::Cidr(inner), Value::Cidr(outer)) => outer.contains(inner),
-            (Value::Ip(ip), Value::IpRange(from, to)) => from <= ip && ip <= to,
-            (Value::Selection(subset), Value::Selection(superset)) => {
-                subset.flat().all(|entity| superset.flat().any(|other| other == entity))
-            }
-            (value, Value::List(list)) => list.iter().any(|other| same(value, other) == Some(true)),
-            _ => return self.poison(fault::invalid_in_operands(operation)),
-        })
-    }
-
-    fn compare(&self, operation: &Operation<'_>, predicate: fn(Ordering) -> bool) -> Value {
-        let result = match order(operation.left.value, operation.right.value) {
-            Some(order) => Some(predicate(order)),
-            None => equal(operation),
-        };
-        result.map_or_else(|| self.poison(fault::not_comparable(operation)), Value::Bool)
     }
 
     fn calculate(&self, operation: &Operation<'_>, arithmetic: Arithmetic) -> Value {
@@ -285,16 +248,6 @@ fn negative(value: Value) -> Option<Value> {
     }
 }
 
-/// Evaluates `==` and `!=` for unordered values. Returns `None` for other operators.
-fn equal(operation: &Operation<'_>) -> Option<bool> {
-    let is_same = || same(operation.left.value, operation.right.value);
-    match operation.operator {
-        Operator::Equal => is_same(),
-        Operator::NotEqual => is_same().map(|is_same| !is_same),
-        _ => None,
-    }
-}
-
 /// Converts a calculated number to the result type of the operation.
 fn result(
     a: &Value,
@@ -332,39 +285,4 @@ fn in_unit_of(a: &Value, b: &Value, value: Rational, dimension: Dimension) -> Qu
         }
     }
     quantity
-}
-
-/// Compares two values. Returns `None` if they are unordered.
-fn order(a: &Value, b: &Value) -> Option<Ordering> {
-    match (a, b) {
-        (Value::Text(x), Value::Text(y)) => Some(x.cmp(y)),
-        (Value::Ip(x), Value::Ip(y)) => Some(x.cmp(y)),
-        _ => {
-            let (x, y) = (a.number()?, b.number()?);
-            are_comparable(a.dimension(), b.dimension()).then(|| x.cmp(&y))
-        }
-    }
-}
-
-/// Whether two dimensions are comparable. A plain number is comparable with a ratio.
-fn are_comparable(a: Option<Dimension>, b: Option<Dimension>) -> bool {
-    let ratio = Some(Dimension::Ratio);
-    a == b || a.is_none() && b == ratio || b.is_none() && a == ratio
-}
-
-/// Tests two values for equality. Returns `None` if their types are not comparable.
-fn same(a: &Value, b: &Value) -> Option<bool> {
-    Some(match (a, b) {
-        (Value::Bool(x), Value::Bool(y)) => x == y,
-        (Value::Text(x) | Value::Word(x), Value::Text(y) | Value::Word(y)) => x == y,
-        (Value::Cidr(x), Value::Cidr(y)) => x == y,
-        (Value::Ip(x), Value::Ip(y)) => x == y,
-        (Value::Selection(x), Value::Selection(y)) => x.flat().eq(y.flat()),
-        (Value::Product(x), Value::Product(y)) => Rc::ptr_eq(x, y),
-        (Value::List(x), Value::List(y)) => {
-            x.len() == y.len() && x.iter().zip(y.iter()).all(|(a, b)| same(a, b) == Some(true))
-        }
-        (a, b) if a.number().is_some() && b.number().is_some() => a.number() == b.number(),
-        _ => return None,
-    })
 }

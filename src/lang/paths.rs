@@ -178,9 +178,6 @@ impl Lang<'_> {
     }
 
     fn member_of_product(&self, product: &Product, member: &Name) -> Value {
-        if let Some(value) = self.field(&product.node, &member.text) {
-            return value;
-        }
         if product.has_field(&member.text) {
             return self.product_value(Some(product), &member.text);
         }

@@ -4,6 +4,7 @@ use super::entity::{Entity, ObjectId, Planned, Selection};
 use super::figures::Resource;
 use super::members::device_label;
 use super::object::{Elements, Object};
+use super::text_types::TextType;
 use super::value::{Declaration, Node, Product, Value, name_of};
 use super::{Attribute, Lang, Meaning, kinds};
 use crate::base::Span;
@@ -25,7 +26,12 @@ impl Lang<'_> {
             Entity::Device(host, device) => self.step_device(host, device, name, out),
             Entity::Part(id, part) => self.step_part(id, part, name, span),
             Entity::Planned(id, kind, n) if is_planned(kind, name) => {
-                Step::Value(self.planned_value(id, Some((kind, n)), name, span))
+                let value = self.planned_value(id, Some((kind, n)), name, span);
+                Step::Value(if name == "model" {
+                    self.with_text_type(value, TextType::Model(kinds::SWITCH))
+                } else {
+                    value
+                })
             }
             Entity::Planned(..) | Entity::Port(..) | Entity::Own(_) => Step::Missing,
         }
@@ -136,8 +142,9 @@ impl Lang<'_> {
         if node.broken && !node.fields.contains_key(name) {
             return Step::Value(Value::Poison);
         }
-        let value = self.field(node, name);
-        Step::Value(value.unwrap_or_else(|| self.derived_field(object, name, span)))
+        let value =
+            self.field(node, name).unwrap_or_else(|| self.derived_field(object, name, span));
+        Step::Value(self.typed(value, &field.ty))
     }
 
     /// Resolves a field that is computed from the design or the plan.
@@ -150,13 +157,17 @@ impl Lang<'_> {
     ) -> Step {
         let id = object.id;
         Step::Value(match (object.shape.name, name, Resource::from_field(name)) {
-            (kinds::HOST, "model", _) => model_of(object),
+            (kinds::HOST, "model", _) => {
+                self.with_text_type(model_of(object), TextType::Model(kinds::SYSTEM))
+            }
             (kinds::HOST, _, Some(resource)) => self.host_resource(id, resource),
             (kinds::POOL, _, Some(resource)) => self.pool_sum(id, resource),
             ("workload", "hostname" | "url", _) => {
                 self.shown(self.derived_field(object, name, span), span)
             }
-            (kinds::POOL, "gpu_model", _) => self.pool_gpu_model(id),
+            (kinds::POOL, "gpu_model", _) => {
+                self.with_text_type(self.pool_gpu_model(id), TextType::Model(kinds::GPU))
+            }
             (kinds::FABRIC, "switches" | "leaves" | "spines" | "cores" | "domains", _) => {
                 return self.step_to_planned(id, name, span, out);
             }
@@ -201,8 +212,10 @@ impl Lang<'_> {
     /// Reads a product field. The result is unknown if the product or the field is missing.
     pub(super) fn product_value(&self, product: Option<&Product>, name: &str) -> Value {
         let Some(product) = product else { return Value::Unknown };
-        self.field(&product.node, name)
-            .unwrap_or_else(|| self.record_missing(|| format!("the {name} of {}", product.name)))
+        match self.field(&product.node, name).zip(product.node.known_field(name)) {
+            Some((value, field)) => self.typed(value, &field.ty),
+            None => self.record_missing(|| format!("the {name} of {}", product.name)),
+        }
     }
 
     fn step_device(&self, host: ObjectId, device: u16, name: &str, out: &mut Selection) -> Step {
@@ -234,7 +247,7 @@ impl Lang<'_> {
 
         let path = format!("{}.{name}", group.label.as_deref().unwrap_or(""));
         Step::Value(match self.field(group, name) {
-            Some(value) => value,
+            Some(value) => self.typed(value, &field.ty),
             None if matches!(name, "hostname" | "url") => {
                 self.shown(self.derived_field(&self.object(id), &path, span), span)
             }

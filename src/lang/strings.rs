@@ -27,11 +27,16 @@ impl Lang<'_> {
         audience: Audience,
     ) -> Value {
         let mut out = String::new();
+        // The text in version 0.6, once it differs.
+        let mut earlier: Option<String> = None;
         let mut quiet = None;
         for piece in pieces {
             let (hole, width) = match piece {
                 Piece::Text(text) => {
                     out.push_str(text);
+                    if let Some(earlier) = &mut earlier {
+                        earlier.push_str(text);
+                    }
                     continue;
                 }
                 Piece::Hole(hole, width) => (hole, *width),
@@ -50,9 +55,27 @@ impl Lang<'_> {
             if !self.spend_steps(text.len() / 64, span) {
                 return Value::Poison;
             }
+            let rounded = self
+                .earlier_text(&value)
+                .filter(|own| audience == Audience::Program && *own != text);
+            if let Some(percentage) = rounded.as_ref().filter(|_| value.is_share()) {
+                self.report_correction("this value", &text, percentage, hole.span);
+            }
+            if rounded.is_some() || earlier.is_some() {
+                earlier
+                    .get_or_insert_with(|| out.clone())
+                    .push_str(rounded.as_ref().unwrap_or(&text));
+            }
             out.push_str(&text);
         }
-        quiet.unwrap_or_else(|| Value::Text(out.into()))
+
+        if let Some(quiet) = quiet {
+            return quiet;
+        }
+        Value::Text(match earlier {
+            Some(earlier) => self.corrections.strings.borrow_mut().tag(&out, earlier.into()),
+            None => out.into(),
+        })
     }
 
     /// `None` if the value cannot be interpolated.

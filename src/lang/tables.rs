@@ -218,6 +218,10 @@ impl Lang<'_> {
         else {
             return None;
         };
+        if let Some(earlier) = self.earlier_text(&Value::Text(text.clone())) {
+            self.report_correction("this name", &text, &earlier, label.span);
+        }
+
         let mut holes = pieces.iter().filter_map(|piece| match piece {
             Piece::Hole(hole, _) => self.origin(&self.eval(hole, env, None)),
             Piece::Text(_) => None,
@@ -276,6 +280,15 @@ impl Lang<'_> {
     /// The location of the table cell that a string comes from.
     fn cell(&self, value: &Value) -> Option<Span> {
         self.origin(value).filter(|at| self.tables.borrow().contains(&at.file))
+    }
+
+    /// The number, quantity, Boolean or address in a table cell.
+    pub(super) fn cell_content(&self, value: &Value) -> Option<Value> {
+        let (Value::Text(text), at) = (value, self.cell(value)?) else { return None };
+        let literal = literal(text, at)?;
+
+        let (content, _) = self.capture(|| self.eval(&literal, &Env::module(0), None));
+        Some(content).filter(|content| !content.is_quiet())
     }
 
     /// Reads a cell as the number, quantity or address that it contains. Other values do not

@@ -102,18 +102,14 @@ impl Lang<'_> {
                 continue;
             }
 
-            let (before, names) = (self.report.take(), self.unknown.take());
-            self.eval_written(expr, env, &slot.field.ty);
-
-            self.unknown.replace(names);
-            let mut found = self.report.replace(before).diagnostics;
+            let (_, mut found) = self.capture(|| self.eval_written(expr, env, &slot.field.ty));
             found.retain(|own| own.code == codes::UNKNOWN_VALUE || !own.points_into(slot.span));
             self.errors(found);
         }
         node.groups.iter().for_each(|(_, group)| self.find_unknown_fields(group));
     }
 
-    fn is_library_source(&self, at: Span) -> bool {
+    pub(super) fn is_library_source(&self, at: Span) -> bool {
         self.std_files.borrow().values().any(|file| *file == at.file)
     }
 }

@@ -5,7 +5,7 @@ use super::{Rule, SUBJECTS, all, find};
 use crate::base::names::nearest;
 use crate::base::version::Version;
 use crate::base::{Diagnostic, Severity};
-use crate::lang::codes::LANGUAGE;
+use crate::lang::codes::{CORRECTED_VALUE, LANGUAGE};
 
 /// How a diagnostic is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,6 +75,10 @@ impl Levels {
     /// Applies the levels to the diagnostics. Language errors cannot be downgraded.
     pub fn apply(&self, diagnostics: &mut Vec<Diagnostic>) {
         diagnostics.retain_mut(|diagnostic| {
+            if diagnostic.code == CORRECTED_VALUE && !self.is_newer("0.7.0") {
+                return false;
+            }
+
             let rule = find(diagnostic.code);
             self.downgrade_if_new(diagnostic, rule);
             rule.is_none() && diagnostic.severity == Severity::Error || self.apply_level(diagnostic)

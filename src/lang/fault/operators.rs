@@ -60,8 +60,7 @@ pub fn invalid_range_bounds(operation: &Operation<'_>) -> Diagnostic {
 }
 
 /// The operands of `in` have incompatible types.
-pub fn invalid_in_operands(operation: &Operation<'_>) -> Diagnostic {
-    let (a, b) = operation.phrases();
+pub fn invalid_in_operands(operation: &Operation<'_>, [a, b]: [String; 2]) -> Diagnostic {
     let diagnostic = Diagnostic::error("AIC0202", format!("`in` cannot search for {a} in {b}"));
     label_operands(diagnostic, operation).help(
         "use `in` to find an IP address or CIDR in a CIDR, an integer in `a..b`, or a value \
@@ -69,17 +68,52 @@ pub fn invalid_in_operands(operation: &Operation<'_>) -> Diagnostic {
     )
 }
 
-pub fn not_comparable(operation: &Operation<'_>) -> Diagnostic {
-    let (left, right) = (operation.left.value, operation.right.value);
+pub fn unordered(phrase: &str, span: Span) -> Diagnostic {
+    Diagnostic::error("AIC0202", format!("there is no order between {phrase} and the other value"))
+        .at(span, "here")
+        .help("compare with `==`, `!=` or `in`")
+}
+
+/// A choice is compared with a computed string that is none of its alternatives.
+pub fn never_an_alternative(word: &str, known: &[&str], span: Span) -> Diagnostic {
+    Diagnostic::error("AIC0205", format!("`{word}` is not one of {}", known.join(", ")))
+        .at(span, "compared here")
+        .help("correct the value, or write the choice as a string, such as `\"{stage}\"`")
+}
+
+/// `cell` is the source of the left operand, if that is a table cell with a number.
+pub fn compared_as_text(
+    operation: &Operation<'_>,
+    result: bool,
+    cell: Option<String>,
+) -> Diagnostic {
+    let [a, b] = [&operation.left, &operation.right]
+        .map(|own| own.value.text().unwrap_or_else(|| "[…]".into()));
+    let sign = operation.operator.text();
+    let message = format!("`{a} {sign} {b}` is {result}, because strings are compared as text");
+
+    let diagnostic = Diagnostic::warning("AIC0211", message)
+        .at(operation.span(), "compared character by character");
+    match cell {
+        Some(cell) => diagnostic.write(operation.left.span, &format!("{cell} * 1")),
+        None => diagnostic.help("give one side a type, as in `let least : Version = \"12.8\"`"),
+    }
+}
+
+/// `left` and `right` are the operands, or the elements of them that do not match.
+pub fn not_comparable(
+    operation: &Operation<'_>,
+    [left, right]: &[Value; 2],
+    [a, b]: [String; 2],
+) -> Diagnostic {
     let quantities = left.dimension().is_some() && right.dimension().is_some();
     let one_list = matches!(left, Value::List(_)) != matches!(right, Value::List(_));
-    let (a, b) = operation.phrases();
     let diagnostic = Diagnostic::error(
         if quantities { "AIC0203" } else { "AIC0202" },
         format!("cannot compare {a} with {b}"),
     )
-    .at(operation.op_span, format!("`{}`", operation.operator.text()));
-    label_operands(diagnostic, operation).help(if one_list {
+    .at(operation.op_span, "compared here");
+    diagnostic.at(operation.left.span, a).at(operation.right.span, b).help(if one_list {
         "reduce the list first with `all`, `any`, `min`, `max`, `sum` or `count`"
     } else {
         "compare values of the same type"
