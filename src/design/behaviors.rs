@@ -166,4 +166,7 @@ impl Defaults {
 
     /// Snapshots with `every = 7d` run on Sundays, instead of on every seventh day of a month.
     pub(crate) const WEEKLY_SNAPSHOTS: Self = Self::Sixth;
+
+    /// An overridden variable or Helm value keeps its position, instead of moving to the end.
+    pub(crate) const KEYS_KEEP_POSITIONS: Self = Self::Sixth;
 }

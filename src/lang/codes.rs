@@ -68,6 +68,11 @@ pub const LANGUAGE: &[(&str, &str)] = &[
         aic.toml requires version 0.7.",
     ),
     (
+        "AIC0125",
+        "An override replaces a whole map or named block, and discards keys that it does not \
+        mention. Spread the earlier value into it, or allow this code to replace it on purpose.",
+    ),
+    (
         "AIC0201",
         "A unit is unknown, a field is written as a group, or a group is written as a field.",
     ),

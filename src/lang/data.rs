@@ -1,6 +1,6 @@
 //! Free-form data, such as Helm values and patches.
 
-use super::fields::set;
+use super::maps::MapBuilder;
 use super::value::{Entry, Value};
 use super::{Lang, fault};
 use crate::base::Dimension;
@@ -24,8 +24,9 @@ impl Lang<'_> {
 
     pub(super) fn data_entries(&self, entries: &[Entry]) -> Value {
         const MAX_DEPTH: u32 = 32;
-        let mut map = Vec::new();
+        let mut map = MapBuilder::default();
         for entry in entries {
+            self.record_allows(entry.item());
             let span = entry.item().span;
             // Records are lazy, so a record can contain itself.
             if self.data_depth.get() == MAX_DEPTH {
@@ -44,11 +45,11 @@ impl Lang<'_> {
             self.data_depth.update(|depth| depth - 1);
             match pair {
                 Some((_, Value::Poison)) => return Value::Poison,
-                Some((key, value)) => set(&mut map, &key, value),
+                Some((key, value)) => map.set(key, value),
                 None => self.error(fault::invalid_map_item(span)),
             }
         }
-        Value::Map(Rc::new(map))
+        self.finish_map(map, entries)
     }
 
     fn data_entry(&self, entry: &Entry) -> Option<(Rc<str>, Value)> {

@@ -1,12 +1,10 @@
 //! Evaluates fields.
 
-use std::rc::Rc;
-
-use super::value::{Entry, Env, Node, RecordValue, Slot, SlotSource, Value};
+use super::value::{Env, Node, Slot, SlotSource, Value};
 use super::{Lang, Meaning, fault};
 use crate::base::{Diagnostic, FileId, Quantity, Rational, Span};
 use crate::schema::{Field, Need, Type};
-use crate::syntax::ast::{Expr, ItemKind};
+use crate::syntax::ast::Expr;
 
 impl Lang<'_> {
     /// The value of a field or its default. Returns `None` if it has neither.
@@ -58,28 +56,6 @@ impl Lang<'_> {
         diagnostic.map_or(value, |diagnostic| self.poison(diagnostic))
     }
 
-    fn map_entries(&self, entries: &[Entry], ty: &Type) -> Value {
-        let Type::Map(element) = ty else { return self.data_entries(entries) };
-        let mut map: Vec<(Rc<str>, Value)> = Vec::new();
-        for entry in entries {
-            match &entry.item().kind {
-                ItemKind::Field { key, value } => {
-                    let value =
-                        self.record_written(value, || self.eval_entry(value, &entry.env, element));
-                    set(&mut map, &key.text, value);
-                }
-                ItemKind::Broken { .. } => {}
-                _ => self.error(fault::invalid_map_item(entry.item().span)),
-            }
-        }
-        Value::Map(Rc::new(map))
-    }
-
-    /// Converts a record to a map.
-    pub(super) fn record_as_map(&self, record: &RecordValue, ty: &Type) -> Value {
-        self.map_entries(&self.entries(&record.items, &record.env), ty)
-    }
-
     /// Evaluates and caches a field's default.
     fn default_value(&self, field: &'static Field, text: &str) -> Value {
         let key = std::ptr::from_ref(field) as usize;
@@ -96,12 +72,6 @@ impl Lang<'_> {
         self.defaults.borrow_mut().insert(key, value.clone());
         value
     }
-}
-
-/// Sets a map key. A replaced key moves to the end.
-pub(super) fn set(map: &mut Vec<(Rc<str>, Value)>, key: &Rc<str>, value: Value) {
-    map.retain(|(name, _)| name != key);
-    map.push((key.clone(), value));
 }
 
 fn check_integer(field: &Field, n: i64, span: Span) -> Option<Diagnostic> {

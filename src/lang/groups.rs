@@ -161,7 +161,7 @@ pub(super) fn model_name(block: &Block) -> Option<&Name> {
     block.model.as_ref()?.last()
 }
 
-fn has_other_model(before: &Block, block: &Block) -> bool {
+pub(super) fn has_other_model(before: &Block, block: &Block) -> bool {
     let names = model_name(before).zip(model_name(block));
     names.is_some_and(|(before, name)| before.text != name.text)
 }

@@ -37,11 +37,13 @@ impl Lang<'_> {
             (Value::List(list), Value::Int(n)) => self.element_of(list, *n, spans),
             (Value::List(list), Value::Range(a, b)) => self.slice_list(list, *a..*b, spans),
             (Value::Range(a, b), Value::Int(n)) if *n >= 0 && a + n < *b => Value::Int(a + n),
-            (Value::Record(record), Value::Text(header)) => self.member_of_record(
-                record,
-                &Name { text: super::tables::identifier(header), span: index.span },
-                None,
-            ),
+            (Value::Record(record), Value::Text(key)) => {
+                // A table's columns are stored under their headers as identifiers.
+                let entries = self.entries(&record.items, &record.env);
+                let is_key = super::overrides::find_member(&entries, key).is_some();
+                let text = if is_key { key.clone() } else { super::tables::identifier(key) };
+                self.member_of_record(record, &Name { text, span: index.span }, None)
+            }
             (Value::Kind(kind), _) => {
                 self.unknown_name(kind, base.span, env, None);
                 Value::Poison

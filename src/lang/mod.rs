@@ -24,6 +24,7 @@ mod indexes;
 mod kinds;
 mod lazy;
 mod literals;
+mod maps;
 mod members;
 mod modules;
 mod names;
@@ -32,6 +33,7 @@ pub mod node;
 pub(crate) mod numbers;
 mod object;
 mod operators;
+mod overrides;
 mod parameters;
 mod paths;
 mod plan;
@@ -181,6 +183,10 @@ pub struct Lang<'a> {
     variants: RefCell<FxHashMap<(Span, String), Rc<Product>>>,
     /// Whether the switches of the library keep their cages from before version 0.6.
     pub(crate) keeps_earlier_cages: std::cell::Cell<bool>,
+    /// Whether a replaced key moves to the end of its map, as before `defaults 6`.
+    pub(crate) moves_replaced_keys: Cell<bool>,
+    /// The items that a later item replaces, which are compared after the evaluation.
+    overrides: RefCell<Vec<overrides::Override>>,
     /// Whether the link being evaluated is inherited from a base system.
     in_inherited_link: Cell<bool>,
     /// Whether the declaration limit was exceeded. Planning the partial design would be slow and
@@ -288,6 +294,8 @@ impl<'a> Lang<'a> {
             sums: RefCell::default(),
             variants: RefCell::default(),
             keeps_earlier_cages: false.into(),
+            moves_replaced_keys: Cell::default(),
+            overrides: RefCell::default(),
             in_inherited_link: Cell::default(),
             is_cut_short: Cell::default(),
             data_depth: Cell::default(),
@@ -354,6 +362,7 @@ impl<'a> Lang<'a> {
         *self.oracle.borrow_mut() = Some(oracle);
         self.check_asserts();
         self.evaluate_unread();
+        self.check_overrides();
         self.refer_imports();
         let answers = self.options.ask.iter().map(|text| self.eval_query(text)).collect();
         self.report_unused();

@@ -35,6 +35,7 @@ impl Lang<'_> {
             }
         }
         gathered.into_iter().for_each(|group| self.build_groups(&mut node, group));
+        self.note_body_overrides(&node, entries);
         self.check_required(&mut node);
         self.refer_head(&node);
         Rc::new(node)

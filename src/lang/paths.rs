@@ -5,7 +5,7 @@ use super::eval::name_expr;
 use super::steps::Step;
 use super::types::kind_type;
 use super::value::FrameKind;
-use super::value::{Entry, Env, Product, RecordValue, Value};
+use super::value::{Env, Product, RecordValue, Value};
 use super::variants::RAIL;
 use super::{Lang, choices, fault, kinds};
 use crate::base::Span;
@@ -191,9 +191,13 @@ impl Lang<'_> {
         want: Option<&Type>,
     ) -> Value {
         let entries = self.entries(&record.items, &record.env);
-        match entries.iter().rev().find_map(|entry| Some((field_of(entry, member)?, &entry.env))) {
-            Some((value, env)) => self.eval(value, env, want),
-            None => self.poison(fault::unknown_record_field(member)),
+        let Some(entry) = super::overrides::find_member(&entries, &member.text) else {
+            return self.poison(fault::unknown_record_field(member));
+        };
+
+        match &entry.item().kind {
+            ItemKind::Field { value, .. } => self.eval(value, &entry.env, want),
+            _ => self.record_of(entry).map_or(Value::Poison, Value::Record),
         }
     }
 
@@ -274,14 +278,6 @@ pub(super) fn front_nic(host: &super::Object) -> Option<Entity> {
         PREFERRED.iter().position(|name| *name == &*device.name).unwrap_or(PREFERRED.len())
     })?;
     Some(Entity::Device(host.id, nic))
-}
-
-/// The expression that `entry` assigns to the field `name`, if any.
-fn field_of<'e>(entry: &'e Entry, name: &Name) -> Option<&'e Expr> {
-    match &entry.item().kind {
-        ItemKind::Field { key, value } if key.text == name.text => Some(value),
-        _ => None,
-    }
 }
 
 fn entities_in(list: &[Value]) -> Vec<Entity> {
