@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde::Deserialize;
+use toml::de::{DeTable, DeValue};
 
 use super::options::options;
 use super::sides::load_bundle;
@@ -53,9 +54,12 @@ fn entry() -> String {
 #[serde(deny_unknown_fields)]
 struct Row {
     name: String,
+    /// Only validates the key, because serde loses the digits of numbers.
+    #[serde(default, rename = "set")]
+    _set: toml::Table,
     /// Parameter overrides.
-    #[serde(default)]
-    set: toml::Table,
+    #[serde(skip)]
+    settings: Vec<(String, String)>,
     /// The exact set of expected diagnostic codes.
     #[serde(default)]
     expect: Vec<String>,
@@ -207,7 +211,16 @@ fn marked_case(file: &Path) -> Case {
 /// Reads the cases in a TOML file.
 fn listed_cases(file: &Path) -> Result<Vec<Case>, String> {
     let text = disk::read(file)?;
-    let table: Table = toml::from_str(&text).map_err(|e| format!("{}: {e}", file.display()))?;
+    let in_file = |error| format!("{}: {error}", file.display());
+    let mut table: Table = toml::from_str(&text).map_err(in_file)?;
+
+    let written = DeValue::Table(DeTable::parse(&text).map_err(in_file)?.into_inner());
+    for (at, row) in table.case.iter_mut().enumerate() {
+        let set = written["case"].get_ref()[at].get_ref().get("set");
+        if let Some(set) = set.and_then(|set| set.get_ref().as_table()) {
+            project::flatten("", set, &mut row.settings);
+        }
+    }
     let cases = table.case.into_iter().map(|row| Case {
         name: format!("{}/{}", stem(file), row.name),
         design: table.design.clone(),
@@ -252,7 +265,7 @@ fn compile_case(
         let of_site = project.parameters(&project.disk)?;
         options.set.retain(|pair| !(of_site.contains(pair) && is_unknown(pair.0.clone())));
     }
-    project::flatten("", &case.row.set, &mut options.set);
+    options.set.extend_from_slice(&case.row.settings);
     options.ask.clone_from(&case.row.assert);
     options.ask.extend(case.row.assert.iter().filter_map(|assertion| left_operand(assertion)));
     Ok(crate::check(&project.disk, &case.design, options, &project.levels).compilation)

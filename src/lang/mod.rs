@@ -42,6 +42,7 @@ mod program;
 pub mod references;
 mod relations;
 mod revised;
+mod settings;
 pub mod stdlib;
 mod steps;
 mod strings;

@@ -1,11 +1,12 @@
 //! Evaluates parameters and their `--set` overrides.
 
 use super::modules::Module;
+use super::settings::Parameter;
 use super::value::{Binding, Env, Value};
 use super::{Lang, fault};
 use crate::base::Span;
 use crate::schema::Type;
-use crate::syntax::ast::{Expr, ExprKind, TypeExpr};
+use crate::syntax::ast::{Expr, TypeExpr};
 
 impl Lang<'_> {
     /// Evaluates a parameter. `--set` takes precedence over the entry file, then the default.
@@ -21,7 +22,11 @@ impl Lang<'_> {
         let ty = self.type_of(ty);
         let key = module.key(&binding.name);
         if let Some((_, text)) = self.options.set.iter().rev().find(|(name, _)| *name == key) {
-            return self.setting(&key, text, ty.as_ref(), binding.span);
+            return self.setting(
+                Parameter { key: &key, declared: binding.span },
+                text,
+                ty.as_ref(),
+            );
         }
         self.given_value(&module, &binding.name, ty.as_ref())
             .or_else(|| Some(self.eval_as_opt(default?, &env, ty.as_ref())))
@@ -36,32 +41,6 @@ impl Lang<'_> {
         let given = module.given.borrow();
         let (_, value, env) = given.iter().find(|(parameter, ..)| &*parameter.text == name)?;
         Some(self.eval_as_opt(value, env, ty))
-    }
-
-    /// Parses and evaluates a `--set` value.
-    fn setting(&self, key: &str, text: &str, ty: Option<&Type>, parameter: Span) -> Value {
-        let span = self.add_text(&format!("--set {key}"), text);
-        let is_text = |value: &Expr| match &*value.kind {
-            ExprKind::Text(_) | ExprKind::Group(_) => true,
-            ExprKind::Name(name) => !self.module_bindings(1, name).is_empty(),
-            _ => false,
-        };
-        let parsed = crate::syntax::parse_expression(span.file, text);
-        // `1e-4` and `adam` are strings as they stand.
-        match parsed.filter(|value| {
-            !matches!(ty, Some(Type::String)) || is_text(value) || text.contains('"')
-        }) {
-            Some(value) => self.eval_as_opt(&value, &Env::module(1), ty),
-            // String-like types accept unquoted input that does not parse as an expression.
-            None if matches!(
-                ty,
-                Some(Type::String | Type::Version | Type::Image | Type::Label)
-            ) =>
-            {
-                Value::Text(text.into())
-            }
-            None => self.poison(fault::invalid_setting(key, span, parameter)),
-        }
     }
 
     /// Adds `text` to the source map as a virtual file and returns its full span.

@@ -302,7 +302,8 @@ impl Lang<'_> {
     }
 }
 
-fn literal(cell: &str, at: Span) -> Option<Expr> {
+/// Parses data that is a single number, quantity, Boolean or address.
+pub(super) fn literal(cell: &str, at: Span) -> Option<Expr> {
     // Spreadsheets save a Boolean as `TRUE`.
     if let Ok(boolean) = cell.to_lowercase().parse() {
         return Some(Expr { span: at, kind: Rc::new(ExprKind::Bool(boolean)) });
