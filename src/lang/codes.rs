@@ -90,6 +90,14 @@ pub const LANGUAGE: &[(&str, &str)] = &[
         "Two strings or table cells are compared as text, but the result differs for the numbers \
         or versions that they contain.",
     ),
+    ("AIC0212", "A size is written in bits, as in `64Gb`, which is an eighth of `64GB`."),
+    ("AIC0213", "A number has a leading zero. It is read as decimal, and the zero is dropped."),
+    ("AIC0214", "An unquoted date or range, such as `0-3`, is evaluated as arithmetic."),
+    (
+        "AIC0215",
+        "A string has braces that seem to be meant for another program, as in `${x}`, `{3}` or a \
+        Go template. Double each brace that the program must receive.",
+    ),
     (
         "AIC1491",
         "`build --schemas`: the cluster's schemas reject an object, or the cluster does not serve \

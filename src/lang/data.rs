@@ -60,6 +60,7 @@ impl Lang<'_> {
                 (key.text.clone(), Value::Word("null".into()))
             }
             ItemKind::Field { key, value } => {
+                self.check_unquoted(value);
                 (key.text.clone(), self.eval_written(value, &entry.env, &Type::Data))
             }
             ItemKind::Block(block)

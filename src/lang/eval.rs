@@ -25,16 +25,20 @@ impl Lang<'_> {
 
     /// Evaluates the value of a map entry. In a map of strings, a number stays as it is written.
     pub(super) fn eval_entry(&self, expr: &Expr, env: &Env, ty: &Type) -> Value {
-        let value = self.interpret(self.eval(expr, env, Some(ty)), expr, env, Some(ty));
-        let text = match (&*expr.kind, value.clone().into_plain()) {
-            _ if !matches!(ty, Type::String) => None,
-            (ExprKind::Int(_) | ExprKind::Float(_), _) => {
-                Some(self.text_at(expr.span).replace('_', ""))
+        if !matches!(ty, Type::String) {
+            return self.eval_as(expr, env, ty);
+        }
+        if let ExprKind::Int(_) | ExprKind::Float(_) = &*expr.kind {
+            return Value::Text(self.text_at(expr.span).replace('_', "").into());
+        }
+
+        self.check_unquoted(expr);
+        match self.eval(expr, env, Some(ty)).into_plain() {
+            value @ (Value::Int(_) | Value::Float(_) | Value::Bool(_)) => {
+                Value::Text(value.exact_text().unwrap_or_default().into())
             }
-            (_, Value::Int(_) | Value::Float(_) | Value::Bool(_)) => value.exact_text(),
-            _ => None,
-        };
-        text.map_or_else(|| self.convert(value, ty, expr.span), |own| Value::Text(own.into()))
+            value => self.convert(value, ty, expr.span),
+        }
     }
 
     /// Evaluates an expression and converts it to its annotated type, if any.
@@ -47,7 +51,10 @@ impl Lang<'_> {
     pub(super) fn eval_as_opt(&self, expr: &Expr, env: &Env, ty: Option<&Type>) -> Value {
         match ty {
             Some(ty) => self.typed(self.eval_as(expr, env, ty), ty),
-            None => self.eval(expr, env, None),
+            None => {
+                self.check_unquoted(expr);
+                self.eval(expr, env, None)
+            }
         }
     }
 
@@ -60,7 +67,10 @@ impl Lang<'_> {
         }
         match &*expr.kind {
             ExprKind::Bool(b) => Value::Bool(*b),
-            ExprKind::Int(n) => Value::Int(*n),
+            ExprKind::Int(n) => {
+                self.check_leading_zero(*n, expr.span);
+                Value::Int(*n)
+            }
             ExprKind::Float(r) => Value::Float(*r),
             ExprKind::Quantity(_, unit)
                 if matches!(want, Some(Type::Quantity(crate::base::Dimension::Rate)))
@@ -68,7 +78,22 @@ impl Lang<'_> {
             {
                 self.poison(fault::rate_without_unit(&self.text_at(expr.span), expr.span))
             }
-            ExprKind::Quantity(number, unit) => self.quantity(*number, unit, expr.span),
+            ExprKind::Quantity(number, unit) => {
+                let value = self.quantity(*number, unit, expr.span);
+                // Any other expected type has its own error.
+                if matches!(
+                    want,
+                    None | Some(
+                        Type::Quantity(Dimension::Bytes)
+                            | Type::Amount
+                            | Type::Data
+                            | Type::List(_)
+                    )
+                ) {
+                    self.check_bits(&value, expr.span);
+                }
+                value
+            }
             ExprKind::Ratio(r) => Value::Quantity(Quantity::new(*r, Dimension::Ratio)),
             ExprKind::Address(text) => self.address(text, expr.span),
             ExprKind::Text(pieces) => {
@@ -111,7 +136,7 @@ impl Lang<'_> {
         self.steps.get() <= MAX_STEPS
     }
 
-    fn quantity(&self, number: Rational, unit: &str, span: Span) -> Value {
+    pub(super) fn quantity(&self, number: Rational, unit: &str, span: Span) -> Value {
         let Some(unit) = find_unit(unit).or_else(|| self.recover_unit(unit, span)) else {
             return Value::Poison;
         };

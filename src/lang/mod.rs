@@ -43,6 +43,7 @@ pub mod references;
 mod relations;
 mod revised;
 mod settings;
+mod slips;
 pub mod stdlib;
 mod steps;
 mod strings;

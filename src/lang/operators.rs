@@ -115,8 +115,18 @@ impl Lang<'_> {
             _ => {}
         }
 
-        let [left, right] =
-            [a, b].map(|operand| self.cell_as_number(self.eval(operand, env, None), env));
+        let operand = |expr| self.cell_as_number(self.eval(expr, env, None), env);
+        let [left, right] = match &*a.kind {
+            ExprKind::Quantity(number, unit) if operator == Operator::Divide => {
+                let (left, right) = (self.quantity(*number, unit, a.span), operand(b));
+                // The bits in `400Gb / 1s` are no slip.
+                if !matches!(right.dimension(), Some(Dimension::Time | Dimension::Rate)) {
+                    self.check_bits(&left, a.span);
+                }
+                [left, right]
+            }
+            _ => [a, b].map(operand),
+        };
         if left.is_quiet() {
             return left;
         }

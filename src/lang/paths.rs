@@ -196,7 +196,10 @@ impl Lang<'_> {
         };
 
         match &entry.item().kind {
-            ItemKind::Field { value, .. } => self.eval(value, &entry.env, want),
+            ItemKind::Field { value, .. } => {
+                self.check_unquoted(value);
+                self.eval(value, &entry.env, want)
+            }
             _ => self.record_of(entry).map_or(Value::Poison, Value::Record),
         }
     }

@@ -55,6 +55,10 @@ impl Lang<'_> {
             if !self.spend_steps(text.len() / 64, span) {
                 return Value::Poison;
             }
+            if audience == Audience::Program {
+                self.check_hole(hole, &text);
+            }
+
             let rounded = self
                 .earlier_text(&value)
                 .filter(|own| audience == Audience::Program && *own != text);
@@ -72,6 +76,10 @@ impl Lang<'_> {
         if let Some(quiet) = quiet {
             return quiet;
         }
+        if audience == Audience::Program && out.contains('{') {
+            self.check_template(span);
+        }
+
         Value::Text(match earlier {
             Some(earlier) => self.corrections.strings.borrow_mut().tag(&out, earlier.into()),
             None => out.into(),
