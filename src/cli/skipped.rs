@@ -4,7 +4,7 @@ use crate::Compilation;
 use crate::base::names::some_of;
 use crate::rules::{self, skipped::Skipped};
 
-/// The advice of an assert or a patch that was not checked.
+/// The diagnostic of an assert or a patch that was not checked.
 const ANNOUNCED: [&str; 2] = ["AIC0122", "AIC1414"];
 
 pub(super) fn all(c: &Compilation) -> Vec<Skipped> {

@@ -2,58 +2,118 @@
 
 use std::rc::Rc;
 
-use super::modules::Module;
-use super::value::{Entry, Env, Node, Value};
+use rustc_hash::FxHashSet;
+
+use super::value::{Entry, Env, Frame, Node, Value};
 use super::{Lang, codes, fault};
 use crate::base::names::some_of;
-use crate::base::{Diagnostic, Span};
+use crate::base::{Diagnostic, Severity, Span};
 use crate::schema::Type;
 use crate::syntax::ast::{Expr, ExprKind, Item, ItemKind};
 
+/// The asserts that have run, each with its scope.
+type Done = FxHashSet<(Span, *const Frame)>;
+
 impl Lang<'_> {
-    /// Checks the top-level asserts of all files, then the asserts in declarations.
+    pub(super) fn defer_assert(&self, entry: &Entry) {
+        self.inner_asserts.borrow_mut().push(entry.clone());
+    }
+
+    /// Checks the top-level asserts of all files, then those in declarations, then all others.
     pub(super) fn check_asserts(&self) {
         let modules = self.modules.borrow().clone();
-        modules.iter().for_each(|module| self.check_module_asserts(module));
+        for module in modules {
+            let asserts = module.asserts.borrow().clone();
+            asserts.iter().for_each(|entry| self.check_item(entry.item(), &entry.env));
+        }
+
+        let mut done = Done::default();
         let objects = self.objects.borrow().clone();
-        objects
-            .iter()
-            .filter_map(|object| object.built())
-            .for_each(|node| self.check_node_asserts(&node));
-        let failed = std::mem::take(&mut *self.failed_asserts.borrow_mut());
-        self.errors(
-            failed
-                .into_values()
-                .map(|(diagnostic, more)| fault::with_repeat_count(diagnostic, more)),
-        );
-    }
+        for node in objects.iter().filter_map(|object| object.built()) {
+            self.check_node_asserts(&node, &mut done);
+        }
 
-    fn check_module_asserts(&self, module: &Module) {
-        let asserts: Vec<Entry> = module.asserts.borrow().clone();
-        asserts.iter().for_each(|entry| self.check_entry(entry));
-    }
-
-    fn check_node_asserts(&self, node: &Node) {
-        node.asserts.iter().for_each(|entry| self.check_entry(entry));
-        node.groups.iter().for_each(|(_, group)| self.check_node_asserts(group));
-    }
-
-    /// Checks an assert, or a `for` loop that contains asserts.
-    fn check_entry(&self, entry: &Entry) {
-        match &entry.item().kind {
-            ItemKind::Assert { condition, message } => {
-                self.check_assert(condition, message.as_ref(), &entry.env)
+        // Version 0.6 did not run the others, so they cannot stop its projects.
+        let failed = self.failed_asserts.take();
+        let ((), found) = self.capture(|| self.check_inner_asserts(done));
+        self.report_failed_asserts(failed);
+        for diagnostic in found {
+            match diagnostic.severity {
+                Severity::Error => self.new_error(diagnostic),
+                _ => self.error(diagnostic),
             }
-            ItemKind::For { name, over, body } => {
-                let scopes = self.loop_scopes(name, over, &entry.env);
-                scopes.for_each(|env| self.check_items(&body.items, &env));
+        }
+    }
+
+    fn report_failed_asserts(&self, failed: super::FailedAsserts) {
+        for (diagnostic, more) in failed.into_values() {
+            self.error(fault::with_repeat_count(diagnostic, more));
+        }
+    }
+
+    fn check_node_asserts(&self, node: &Node, done: &mut Done) {
+        for entry in &node.asserts {
+            done.insert((entry.item().span, Rc::as_ptr(&entry.env.0)));
+            self.check_item(entry.item(), &entry.env);
+        }
+        node.groups.iter().for_each(|(_, group)| self.check_node_asserts(group, done));
+    }
+
+    fn check_inner_asserts(&self, mut done: Done) {
+        let mut entries = self.inner_asserts.take();
+        let mut known = FxHashSet::from_iter(entries.iter().map(|entry| entry.item().span));
+
+        let mut at = 0;
+        while let Some(entry) = entries.get(at) {
+            if done.insert((entry.item().span, Rc::as_ptr(&entry.env.0))) {
+                self.check_item(entry.item(), &entry.env);
+            }
+            at += 1;
+
+            // An assert can read a record with further asserts, or the record that contains it.
+            let found = self.inner_asserts.take().into_iter();
+            entries.extend(found.filter(|entry| known.insert(entry.item().span)));
+        }
+        self.report_failed_asserts(self.failed_asserts.take());
+    }
+
+    /// Checks an assert, or an `if` or `for` that contains asserts.
+    fn check_item(&self, item: &Item, env: &Env) {
+        self.record_allows(item);
+        match &item.kind {
+            ItemKind::Assert { condition, message } => {
+                self.check_assert(condition, message.as_ref(), env)
+            }
+            ItemKind::For { name, over, body } => match self.eval(over, env, None) {
+                Value::Unknown => self.report_unchecked(over, env),
+                value => {
+                    for scope in self.loop_scopes(name, &value, over.span, env) {
+                        self.check_items(&body.items, &scope);
+                    }
+                }
+            },
+            ItemKind::If { condition, then, otherwise } => {
+                let (result, is_corrected) =
+                    self.corrections.watch(|| self.condition(condition, env));
+                let body = match result {
+                    Value::Bool(true) => Some(then),
+                    Value::Bool(false) => otherwise.as_ref(),
+                    Value::Unknown => return self.report_unchecked(condition, env),
+                    _ => None,
+                };
+
+                let outer = self.corrections.in_new_branch.get();
+                self.corrections.in_new_branch.set(outer || is_corrected);
+                self.check_items(body.map_or(&[], |body| &body.items), env);
+                self.corrections.in_new_branch.set(outer);
             }
             _ => {}
         }
     }
 
-    fn check_items(&self, items: &Rc<[Item]>, env: &Env) {
-        (0..items.len()).for_each(|at| self.check_entry(&Entry::new(items, at, env, 0)));
+    fn check_items(&self, items: &[Item], env: &Env) {
+        let env = self.body_env(items, env);
+        items.iter().for_each(|item| self.check_item(item, &env));
     }
 
     fn check_assert(&self, condition: &Expr, message: Option<&Expr>, env: &Env) {
@@ -63,21 +123,27 @@ impl Lang<'_> {
             Value::Bool(true) => {
                 message.into_iter().for_each(|message| self.check_names(message, env))
             }
-            Value::Bool(false) => self.record_failed_assert(condition, message, env, is_corrected),
-            Value::Unknown if !self.has_errors() => self.report_unchecked(condition, env),
+            Value::Bool(false) => {
+                let is_new = is_corrected || self.corrections.in_new_branch.get();
+                self.record_failed_assert(condition, message, env, is_new);
+            }
+            Value::Unknown => self.report_unchecked(condition, env),
             value if value.is_quiet() => {}
             other => self.error(fault::assert_not_bool(&other, condition.span)),
         }
     }
 
-    /// Reports an assert that depends on an unknown value, once for all elements.
+    /// Reports an assert that depends on an unknown value, once for each declaration.
     fn report_unchecked(&self, condition: &Expr, env: &Env) {
-        if self.checked_spans.borrow_mut().insert(condition.span) {
-            self.missing_values.replace(Some(Vec::new()));
-            self.eval(condition, env, None);
-            let missing = self.missing_values.take().unwrap_or_default();
-            self.error(fault::unchecked_assert(condition.span, &missing));
+        // An error can be the reason why the value is unknown.
+        if self.has_errors() {
+            return;
         }
+
+        self.missing_values.replace(Some(Vec::new()));
+        self.eval(condition, env, None);
+        let missing = self.missing_values.take().unwrap_or_default();
+        self.error(fault::unchecked_assert(condition.span, self.subject(env), &missing));
     }
 
     /// Reports unknown names in the message of a passing assert. Other errors are ignored, because

@@ -48,6 +48,7 @@ impl Lang<'_> {
         for (at, item) in items.iter().enumerate() {
             match &item.kind {
                 ItemKind::Let { .. } => {}
+                _ if is_check(item) => out.entries.push(Entry::new(items, at, &env, out.layer)),
                 ItemKind::If { condition, then, otherwise } => {
                     match self
                         .require_known(condition.span, || self.condition(condition, &env))
@@ -58,8 +59,9 @@ impl Lang<'_> {
                         None => out.add_broken(item.span, &env),
                     }
                 }
-                ItemKind::For { name, over, body } if !only_asserts(&body.items) => {
-                    let scopes = self.loop_scopes(name, over, &env);
+                ItemKind::For { name, over, body } => {
+                    let value = self.require_known(over.span, || self.eval(over, &env, None));
+                    let scopes = self.loop_scopes(name, &value, over.span, &env);
                     scopes.for_each(|env| self.flatten(&body.items, &env, out));
                 }
                 ItemKind::Spread(record) => self.spread(record, item.span, &env, out),
@@ -68,15 +70,16 @@ impl Lang<'_> {
         }
     }
 
-    /// The scopes of a loop, one for each element.
+    /// The scopes of a loop over `value`, one for each element.
     pub(super) fn loop_scopes(
         &self,
         name: &Name,
-        over: &Expr,
+        value: &Value,
+        span: Span,
         env: &Env,
     ) -> impl Iterator<Item = Env> {
         let scope = move |value| env.with(FrameKind::Variable(name.text.clone(), value));
-        self.iterate(over, env).into_iter().map(scope)
+        self.iterate(value, span).into_iter().map(scope)
     }
 
     /// Adds the items of the record in `..record`.
@@ -93,7 +96,7 @@ impl Lang<'_> {
     }
 
     /// Extends a scope with a body's `let` bindings. Each binding can read the earlier bindings.
-    fn body_env(&self, items: &[Item], env: &Env) -> Env {
+    pub(super) fn body_env(&self, items: &[Item], env: &Env) -> Env {
         let mut env = env.clone();
         for item in items {
             if let ItemKind::Let { name, ty, value } = &item.kind {
@@ -116,14 +119,13 @@ impl Lang<'_> {
     }
 
     /// The values that a `for` loop iterates over.
-    fn iterate(&self, expr: &Expr, env: &Env) -> Vec<Value> {
-        let value = self.require_known(expr.span, || self.eval(expr, env, None));
-        if !self.spend_steps(value.length(), expr.span) {
+    fn iterate(&self, value: &Value, span: Span) -> Vec<Value> {
+        if !self.spend_steps(value.length(), span) {
             return Vec::new();
         }
         let elements = value.elements();
         if elements.is_none() && !value.is_quiet() {
-            self.error(fault::not_iterable(&value, expr.span));
+            self.error(fault::not_iterable(value, span));
         }
         elements.unwrap_or_default()
     }
@@ -139,10 +141,24 @@ impl Lang<'_> {
     }
 }
 
-/// Whether a `for` body contains only asserts. Such a loop can iterate over planned entities.
-fn only_asserts(items: &[Item]) -> bool {
-    !items.is_empty()
-        && items
-            .iter()
-            .all(|item| matches!(item.kind, ItemKind::Assert { .. } | ItemKind::Broken { .. }))
+/// Whether an item does nothing but assert. It runs after planning, so it can read planned values.
+pub(super) fn is_check(item: &Item) -> bool {
+    let (first, second) = match &item.kind {
+        ItemKind::Assert { .. } => return true,
+        ItemKind::For { body, .. } => (body, None),
+        ItemKind::If { then, otherwise, .. } => (then, otherwise.as_ref()),
+        _ => return false,
+    };
+
+    let mut has_check = false;
+    for inner in [first].into_iter().chain(second).flat_map(|body| &*body.items) {
+        match &inner.kind {
+            ItemKind::Let { .. } => {}
+            // In an `if`, an item with a syntax error is more likely a field.
+            ItemKind::Broken { .. } => has_check |= matches!(item.kind, ItemKind::For { .. }),
+            _ if is_check(inner) => has_check = true,
+            _ => return false,
+        }
+    }
+    has_check
 }

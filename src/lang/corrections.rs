@@ -25,6 +25,8 @@ pub(super) struct Corrections {
     uses: Cell<usize>,
     /// The cached values that depend on one.
     cached: RefCell<FxHashSet<*const Lazy>>,
+    /// Whether a corrected condition has selected the asserts that are running.
+    pub in_new_branch: Cell<bool>,
     /// The earlier text of each string in which a number was rounded.
     pub strings: RefCell<Tags<Rc<str>>>,
 }

@@ -27,6 +27,11 @@ impl Lang<'_> {
         let mut map = MapBuilder::default();
         for entry in entries {
             self.record_allows(entry.item());
+            if super::bodies::is_check(entry.item()) {
+                self.defer_assert(entry);
+                continue;
+            }
+
             let span = entry.item().span;
             // Records are lazy, so a record can contain itself.
             if self.data_depth.get() == MAX_DEPTH {

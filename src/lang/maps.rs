@@ -83,6 +83,7 @@ impl Lang<'_> {
                     map.set(key.text.clone(), value);
                 }
                 ItemKind::Broken { .. } => {}
+                _ if super::bodies::is_check(entry.item()) => self.defer_assert(entry),
                 _ => self.error(fault::invalid_map_item(entry.item().span)),
             }
         }

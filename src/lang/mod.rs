@@ -154,6 +154,9 @@ pub struct Counters {
 /// The diagnostic of a failed assert, and the number of other elements that fail it.
 type FailedAssert = (Diagnostic, usize);
 
+/// Failed asserts, keyed by the spans of the assert and the offending declaration.
+type FailedAsserts = BTreeMap<(Span, Option<Span>), FailedAssert>;
+
 /// The state of one elaboration.
 pub struct Lang<'a> {
     sources: &'a dyn Sources,
@@ -211,8 +214,9 @@ pub struct Lang<'a> {
     order: RefCell<Vec<usize>>,
     /// The index of each declaration within its kind. Computed on the first plan query.
     positions: OnceCell<FxHashMap<ObjectId, usize>>,
-    /// Failed asserts, keyed by the spans of the assert and the offending declaration.
-    failed_asserts: RefCell<BTreeMap<(Span, Option<Span>), FailedAssert>>,
+    /// The asserts of products, devices, links, maps and records.
+    inner_asserts: RefCell<Vec<value::Entry>>,
+    failed_asserts: RefCell<FailedAsserts>,
     references: RefCell<BTreeMap<Span, Reference>>,
     record_references: bool,
     /// The completion candidates at the cursor.
@@ -285,6 +289,7 @@ impl<'a> Lang<'a> {
             oracle: RefCell::new(None),
             order: RefCell::default(),
             positions: OnceCell::new(),
+            inner_asserts: RefCell::default(),
             failed_asserts: RefCell::default(),
             references: RefCell::default(),
             record_references,

@@ -170,7 +170,7 @@ impl Lang<'_> {
     }
 
     fn bind_entry(&self, module: &Module, entry: Entry) {
-        if matches!(entry.item().kind, ItemKind::Assert { .. } | ItemKind::For { .. }) {
+        if super::bodies::is_check(entry.item()) {
             module.asserts.borrow_mut().push(entry);
         } else {
             self.bind_item(module, entry.item(), &entry.env);

@@ -28,7 +28,12 @@ impl Lang<'_> {
                 ItemKind::Block(block) => {
                     self.classify_block(&mut node, &mut gathered, block, entry, object)
                 }
-                ItemKind::Assert { .. } | ItemKind::For { .. } => node.asserts.push(entry.clone()),
+                ItemKind::Assert { .. } | ItemKind::For { .. } | ItemKind::If { .. } => {
+                    node.asserts.push(entry.clone());
+                    if object.is_none() {
+                        self.defer_assert(entry);
+                    }
+                }
                 ItemKind::Link { .. } if node.shape.name == kinds::SYSTEM => {}
                 ItemKind::Broken { .. } => node.broken = true,
                 other => self.error(fault::invalid_body_item(other, item.span, &node)),

@@ -191,6 +191,10 @@ impl Lang<'_> {
         want: Option<&Type>,
     ) -> Value {
         let entries = self.entries(&record.items, &record.env);
+        for entry in entries.iter().filter(|entry| super::bodies::is_check(entry.item())) {
+            self.defer_assert(entry);
+        }
+
         let Some(entry) = super::overrides::find_member(&entries, &member.text) else {
             return self.poison(fault::unknown_record_field(member));
         };

@@ -144,7 +144,31 @@ impl Lang<'_> {
         }
         let value =
             self.field(node, name).unwrap_or_else(|| self.derived_field(object, name, span));
+        if name == "gpus" && node.group("role").is_some() {
+            return Step::Value(self.gpus_of_roles(node, &value, span));
+        }
         Step::Value(self.typed(value, &field.ty))
+    }
+
+    /// The GPUs of the largest pod. Only the roles of a workload run, so `own` has no effect.
+    fn gpus_of_roles(&self, workload: &Node, own: &Value, span: Span) -> Value {
+        let mut most = 0;
+        for role in workload.groups_named("role") {
+            // A role can read the field, as in `gpus = w.gpus`.
+            if role.fields.get("gpus").is_some_and(|slot| slot.lazy.busy.get()) {
+                return own.clone();
+            }
+            match self.field(role, "gpus") {
+                Some(Value::Int(gpus)) => most = most.max(gpus),
+                other => return other.unwrap_or(Value::Poison),
+            }
+        }
+
+        if own.int() != Some(most) {
+            let earlier = own.text().unwrap_or_else(|| "unknown".into());
+            self.report_correction("the GPU count of a workload with roles", &most, &earlier, span);
+        }
+        Value::Int(most)
     }
 
     /// Resolves a field that is computed from the design or the plan.

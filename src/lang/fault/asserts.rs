@@ -43,10 +43,11 @@ pub fn with_repeat_count(diagnostic: Diagnostic, more: usize) -> Diagnostic {
 }
 
 /// An assert depends on values that the design does not provide.
-pub fn unchecked_assert(condition: Span, missing: &[String]) -> Diagnostic {
+pub fn unchecked_assert(condition: Span, subject: Option<Span>, missing: &[String]) -> Diagnostic {
     let missing = if missing.is_empty() { "a value".into() } else { some_of(missing) };
     let message = format!("the assert is not checked, because the design omits {missing}");
-    Diagnostic::advice("AIC0122", message)
+    Diagnostic::warning("AIC0122", message)
         .at(condition, "neither true nor false")
+        .at(subject.unwrap_or(condition), "not checked for this declaration")
         .help("describe the missing part in the design, or check the condition in another way")
 }
