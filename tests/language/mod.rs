@@ -1,11 +1,14 @@
 //! The design language, its formatter and its standard library.
 
+mod comparisons;
 pub mod diagnostics;
 pub mod edits;
+mod exact_values;
 pub mod format;
 pub mod fuzz;
 pub mod grammar;
 pub mod library;
+mod meaning;
 mod mistakes;
 pub mod policies;
 mod unknown_values;
