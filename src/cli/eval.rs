@@ -147,16 +147,24 @@ fn evaluate(target: &Target, common: &CompileArgs, expression: &str) -> Result<i
     let mut options = options(target, common)?;
     options.ask.push(expression.to_owned());
     let compilation = super::options::compile_with(&target.disk, target, common, options, false)?;
-    if let Some(Some(answer)) = compilation.answers.first() {
-        return super::print_line(answer);
+    let Some(Some(answer)) = compilation.answers.first() else {
+        print_diagnostics(&relevant_errors(&compilation), &compilation);
+        return Ok(1);
+    };
+
+    // A mistake that an older version accepted still has a value.
+    let all = compilation.diagnostics.iter();
+    let found = Vec::from_iter(all.filter(|own| is_in_expression(own, &compilation)));
+    print_diagnostics(&found, &compilation);
+    if found.iter().any(|own| own.severity == Severity::Error) {
+        return Ok(1);
     }
-    print_errors(&compilation);
-    Ok(1)
+    super::print_line(answer)
 }
 
-fn print_errors(c: &Compilation) {
+fn print_diagnostics(found: &[&Diagnostic], c: &Compilation) {
     let color = std::io::stderr().is_terminal();
-    for diagnostic in relevant_errors(c) {
+    for diagnostic in found {
         eprint!("{}", render::human(diagnostic, &c.sources, color, true));
     }
 }

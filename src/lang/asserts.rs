@@ -33,6 +33,9 @@ impl Lang<'_> {
             self.check_node_asserts(&node, &mut done);
         }
 
+        // An unused value can read a record with asserts.
+        self.evaluate_unread();
+
         // Version 0.6 did not run the others, so they cannot stop its projects.
         let failed = self.failed_asserts.take();
         let ((), found) = self.capture(|| self.check_inner_asserts(done));

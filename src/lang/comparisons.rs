@@ -4,9 +4,11 @@ use super::corrections::earlier_result;
 use super::names::Declared;
 use super::operators::{Operand, Operation, needs_numbers};
 use super::relations::{Comparer, Mismatch, Strings};
+use super::text_types::TextType;
 use super::value::{Env, Value, first_unresolved};
 use super::{Lang, fault};
 use crate::base::{Diagnostic, Span};
+use crate::schema::Type;
 use crate::syntax::ast::{Expr, ExprKind, Operator};
 
 /// An evaluated operand.
@@ -52,10 +54,18 @@ impl Lang<'_> {
         span: Span,
         env: &Env,
     ) -> Value {
-        let has_version = values.iter().any(|value| self.text_type(value).is_some());
-        let mut candidates = values.to_vec();
-        for value in candidates.iter_mut().filter(|_| !has_version) {
-            *value = self.cell_as_number(value.clone(), env);
+        let has_version =
+            values.iter().any(|value| self.text_type(value) == Some(TextType::Version));
+        let mut candidates = Vec::new();
+        for value in values.iter().cloned() {
+            candidates.push(match value {
+                // Two of the strings can meet each other.
+                Value::Text(_) if has_version && self.text_type(&value).is_none() => {
+                    self.typed(value, &Type::Version)
+                }
+                _ if has_version => value,
+                _ => self.cell_as_number(value, env),
+            });
         }
         if let Some(unresolved) = first_unresolved(&candidates) {
             return unresolved;
@@ -79,7 +89,10 @@ impl Lang<'_> {
 
     /// Evaluates the operands, so that a choice on one side explains bare names on the other.
     fn sides(&self, a: &Expr, b: &Expr, env: &Env) -> [Side; 2] {
-        let may_be_word = |expr: &Expr| matches!(&*expr.kind, ExprKind::Name(name) if self.declared(name, env) != Declared::Value);
+        let may_be_word = |expr: &Expr| match &*expr.kind {
+            ExprKind::Name(name) => self.declared(name, env) != Declared::Value,
+            _ => false,
+        };
         if may_be_word(a) && !may_be_word(b) {
             let right = self.side(b, env);
             return [self.side_facing(&right.value, a, env), right];

@@ -44,6 +44,7 @@ impl Lang<'_> {
                 let text = if is_key { key.clone() } else { super::tables::identifier(key) };
                 self.member_of_record(record, &Name { text, span: index.span }, None)
             }
+            (Value::Map(pairs), Value::Text(key)) => self.member_of_map(pairs, key),
             (Value::Kind(kind), _) => {
                 self.unknown_name(kind, base.span, env, None);
                 Value::Poison

@@ -93,6 +93,11 @@ impl Lang<'_> {
     pub(super) fn finish_map(&self, mut map: MapBuilder, entries: &[Entry]) -> Value {
         if map.assignments > map.pairs.len() {
             self.note_map_overrides(entries);
+            for pair in map.pairs.iter().filter(|own| own.is_replaced && own.refers_to(own)) {
+                if let Some(last) = super::overrides::find_member(entries, &pair.key) {
+                    self.error(fault::discarded_variable(&pair.key, last.item().span));
+                }
+            }
 
             // A new order restarts the pods, so a locked design gets it only as a correction.
             if self.moves_replaced_keys.get() && !map.needs_positions() {

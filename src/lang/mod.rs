@@ -368,7 +368,7 @@ impl<'a> Lang<'a> {
     pub fn finish(self, oracle: Rc<dyn Attributes>) -> Finished {
         *self.oracle.borrow_mut() = Some(oracle);
         self.check_asserts();
-        self.evaluate_unread();
+
         self.check_overrides();
         self.refer_imports();
         let answers = self.options.ask.iter().map(|text| self.eval_query(text)).collect();

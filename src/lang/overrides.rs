@@ -97,7 +97,8 @@ impl Lang<'_> {
 
     fn note_override(&self, earlier: &Entry, last: &Entry, group: Option<&'static Shape>) {
         // A host's `gpus = 2` becomes a block that has the span of the host's header everywhere.
-        let is_generated = matches!(&last.item().kind, ItemKind::Block(block) if block.kind.span == last.item().span);
+        let item = last.item();
+        let is_generated = matches!(&item.kind, ItemKind::Block(own) if own.kind.span == item.span);
         if !is_generated && !self.is_library_source(last.item().span) {
             self.overrides.borrow_mut().push(Override {
                 earlier: earlier.clone(),

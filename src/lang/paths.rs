@@ -52,6 +52,7 @@ impl Lang<'_> {
             Value::Kind(kind) => self.member_of_kind(kind, member, base.span, env),
             Value::Product(product) => self.member_of_product(&product, member),
             Value::Record(record) => self.member_of_record(&record, member, want),
+            Value::Map(pairs) => self.member_of_map(&pairs, &member.text),
             value if value.is_quiet() => value,
             other => self.poison(fault::no_members(&other, member, base.span)),
         }
@@ -182,6 +183,14 @@ impl Lang<'_> {
             return self.product_value(Some(product), &member.text);
         }
         self.unknown_member(&product.owner(), member)
+    }
+
+    /// A missing key is unknown, like a field that is not set.
+    pub(super) fn member_of_map(&self, pairs: &[(std::rc::Rc<str>, Value)], key: &str) -> Value {
+        match pairs.iter().find(|(own, _)| &**own == key) {
+            Some((_, value)) => value.clone(),
+            None => self.record_missing(|| format!("the key `{key}`")),
+        }
     }
 
     pub(super) fn member_of_record(

@@ -240,6 +240,9 @@ impl Comparer<'_, '_> {
     /// `None` unless `range` is a range or path of the value's type.
     fn is_inside(&self, value: &Value, range: &Value) -> Option<bool> {
         match (self.read_like(value, range), self.read_like(range, value)) {
+            (Value::Text(text), Value::Text(_)) if self.strings == Strings::ByContent => {
+                self.is_inside(&Value::Ip(text.parse().ok()?), range)
+            }
             (number @ (Value::Int(_) | Value::Float(_)), Value::Range(from, to)) => {
                 let integer = number.number().filter(|own| own.is_integer())?.to_integer();
                 Some((i128::from(from)..i128::from(to)).contains(&integer))

@@ -48,7 +48,10 @@ impl Lang<'_> {
 
         // Other types have no text form, so an expression is as unambiguous as a literal.
         match parsed.or_else(|| tables::literal(text, span)) {
-            Some(expr) => self.eval_as_opt(&expr, &scope(), ty),
+            Some(expr) => {
+                self.check_unquoted(&expr);
+                self.eval_as_opt(&expr, &scope(), ty)
+            }
             None => self.poison(fault::invalid_setting(parameter.key, span, parameter.declared)),
         }
     }
@@ -109,6 +112,22 @@ impl Lang<'_> {
         None
     }
 
+    /// Version 0.6 interpolated the strings in an array of a parameter file.
+    fn check_earlier_holes(&self, parameter: Parameter<'_>, text: &str) {
+        for (hole, _) in text.split('{').skip(1).filter_map(|rest| rest.split_once('}')) {
+            let name = hole.split(|c| !crate::syntax::is_word_char(c)).next().unwrap_or(hole);
+            if self.declared(name, &scope()) != Declared::Nothing {
+                let subject = format!("in a parameter file, this part of `{}`", parameter.key);
+                self.report_correction(
+                    &subject,
+                    &format!("{{{hole}}}"),
+                    &format!("({hole})"),
+                    parameter.declared,
+                );
+            }
+        }
+    }
+
     fn element_setting(&self, parameter: Parameter<'_>, item: &Expr, ty: &Type) -> Value {
         let is_unquoted_text = match &*item.kind {
             ExprKind::Text(pieces) => {
@@ -117,6 +136,9 @@ impl Lang<'_> {
                     && !matches!(ty, Type::List(_) | Type::Ref(_))
                 {
                     return self.setting(parameter, text, Some(ty));
+                }
+                if let [Piece::Text(text)] = &pieces[..] {
+                    self.check_earlier_holes(parameter, text);
                 }
                 false
             }

@@ -71,6 +71,7 @@ impl Lang<'_> {
                 .at(span, "has a leading zero");
         if let Ok(octal) = i64::from_str_radix(&written, 8)
             && octal != number
+            && written.len() == "0644".len()
         {
             diagnostic = diagnostic
                 .note(format!("as an octal file mode, {written} is {octal}"))
@@ -116,8 +117,8 @@ impl Lang<'_> {
         self.report_slip(span, diagnostic);
     }
 
-    /// `${x}` and `{3}`. `text` is the string's value for this hole.
-    pub(super) fn check_hole(&self, hole: &Expr, text: &str) {
+    /// `${x}` and `{3}` in `string`. `text` is the string's value for this hole.
+    pub(super) fn check_hole(&self, hole: &Expr, text: &str, string: Span) {
         let braces =
             Span { start: hole.span.start.saturating_sub(1), end: hole.span.end + 1, ..hole.span };
         let with_dollar = Span { start: braces.start.saturating_sub(1), ..braces };
@@ -140,7 +141,12 @@ impl Lang<'_> {
             Diagnostic::warning("AIC0215", format!("`{dollar}{written}` becomes `{dollar}{text}`"))
                 .at(span, "aic inserts this value")
                 .note("double the braces that another program must receive");
-        if !matches!(&*hole.kind, ExprKind::Int(_)) {
+        let (script, name) = (self.text_at(string), self.text_at(hole.span));
+        let is_shell_variable = script.contains(&format!("for {name} in "))
+            || script
+                .split([' ', '"', ';', '\n'])
+                .any(|word| word.starts_with(&format!("{name}=")) && !word.contains(&written));
+        if !is_shell_variable && !matches!(&*hole.kind, ExprKind::Int(_)) {
             diagnostic = diagnostic.write(span, &written);
         }
         self.report_slip(span, diagnostic.write(span, &format!("{dollar}{{{written}}}")));
@@ -155,7 +161,8 @@ impl Lang<'_> {
         let source = self.text_at(span);
         let pairs = doubled_braces(&source);
         let inside = |pair: &Range<usize>| &source[pair.start + 2..pair.end - 2];
-        let Some(first) = pairs.iter().find(|pair| is_go_action(inside(pair))) else { return };
+        let is_template = |text: &str| is_go_action(text) || is_jinja_expression(text);
+        let Some(first) = pairs.iter().find(|pair| is_template(inside(pair))) else { return };
 
         let locate = |pair: &Range<usize>| Span {
             start: span.start + pair.start as u32,
@@ -199,7 +206,8 @@ fn doubled_braces(source: &str) -> Vec<Range<usize>> {
     for (start, _) in source.match_indices("{{") {
         let rest = &source[start + 2..];
         let length = rest.find(['{', '}']).unwrap_or(rest.len());
-        if rest[length..].starts_with("}}") && !source[..start].ends_with(['{', '$']) {
+        let is_shell = source[..start].ends_with('$') && !rest.starts_with(' ');
+        if rest[length..].starts_with("}}") && !source[..start].ends_with('{') && !is_shell {
             pairs.push(start..start + length + 4);
         }
     }
@@ -210,6 +218,16 @@ fn doubled_braces(source: &str) -> Vec<Range<usize>> {
 fn starts_like_action(inside: &str) -> bool {
     let first = inside.trim_start_matches('-').split_whitespace().next().unwrap_or(":");
     !inside.contains([';', '\n']) && first.chars().all(|c| is_word_char(c) || ".$(|".contains(c))
+}
+
+/// Whether the text is a path or a filtered name between spaces. A single word could be awk or jq.
+fn is_jinja_expression(inside: &str) -> bool {
+    let path = inside.split('|').next().unwrap_or(inside).trim();
+    inside.starts_with(' ')
+        && inside.contains(['.', '|'])
+        && starts_like_action(inside)
+        && path.starts_with(|c: char| c.is_ascii_alphabetic())
+        && path.chars().all(|c| is_word_char(c) || c == '.')
 }
 
 /// Whether the text reads the data of a Go template.

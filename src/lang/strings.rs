@@ -56,7 +56,7 @@ impl Lang<'_> {
                 return Value::Poison;
             }
             if audience == Audience::Program {
-                self.check_hole(hole, &text);
+                self.check_hole(hole, &text, span);
             }
 
             let rounded = self

@@ -10,7 +10,7 @@ use super::Lang;
 use super::value::Value;
 use crate::schema::Type;
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(super) enum TextType {
     Version,
     /// One of these alternatives.

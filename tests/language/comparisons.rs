@@ -7,6 +7,8 @@ use aic::lang::Options;
 
 use crate::common::{project, with_file};
 
+const TABLE: &str = "name,ten\nx,10\n";
+
 const DESIGN: &str = r#"use std.{cpu_1u, l40s_2u, l40s}
 cluster lab { kubernetes = "1.36", existing = [kubernetes] }
 host one : cpu_1u
@@ -182,7 +184,7 @@ fn every_pair_of_types_gives_the_right_value_or_a_diagnostic() {
     for (family, values) in SAMPLES {
         samples.extend(values.iter().map(|&(source, rank)| Sample { source, family, rank }));
     }
-    let files = with_file(&project(DESIGN), "t.csv", "name,ten\nx,10\n");
+    let files = with_file(&project(DESIGN), "t.csv", TABLE);
 
     let mut wrong = Vec::new();
     for operator in OPERATORS {
@@ -203,8 +205,10 @@ fn every_pair_of_types_gives_the_right_value_or_a_diagnostic() {
 
         for ((text, has_value), answer) in ask.iter().zip(has_value).zip(&c.answers) {
             // An error in a cell is reported in the table.
+            let has_wrong_cell = text.contains("row") && answer.is_none()
+                || text.starts_with("row") && matches!(operator, "and" | "or");
             let is_reported =
-                reported.contains(&**text) || answer.is_none() && text.contains("row");
+                reported.contains(&**text) || has_wrong_cell && reported.contains(TABLE);
             if is_reported == has_value || has_value && answer.as_deref() != Some("true") {
                 wrong.push(format!("{text} gives {answer:?}; reported: {is_reported}"));
             }

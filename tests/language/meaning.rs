@@ -64,7 +64,8 @@ fn expressions_have_their_exact_values() {
 
 #[test]
 fn older_projects_keep_building_with_a_warning() {
-    let roles = "workload w : inference { image = \"a:1\", role a { gpus = 8, cpu = 8, memory = 64GiB } }\n\
+    let roles = "workload w : inference { image = \"a:1\", \
+        role a { gpus = 8, cpu = 8, memory = 64GiB } }\n\
         for x in all.workloads { assert x.gpus <= 2 }";
     let corrected = "warning AIC0120, warning AIC0124";
     for (lines, old, new) in [
@@ -77,6 +78,8 @@ fn older_projects_keep_building_with_a_warning() {
         ("let _x = _row.gpus <= _row.limit", "warning AIC0211", "warning AIC0211"),
         ("assert not x\nlet x = _row.gpus in [16]\nif x { }", corrected, "error AIC0120"),
         (roles, corrected, "error AIC0120"),
+        ("let _x = \"10.0.0.5\" in [\"10.0.0.0/24\"]", "warning AIC0211", "warning AIC0211"),
+        (&job(r#"env { ..{ A = "1" }, A = "$(A):2" }"#), "warning AIC0125", "warning AIC0125"),
         ("assert 1 > 2", "error AIC0120", "error AIC0120"),
         ("system s : cpu_1u { assert false }", "warning AIC0120", "error AIC0120"),
         ("let r = { a = 1, assert r.a > 1 }\nlet _x = r.a", "warning AIC0120", "error AIC0120"),
@@ -89,11 +92,13 @@ fn older_projects_keep_building_with_a_warning() {
 fn assertions_run_in_conditions_and_say_if_they_cannot() {
     for (policy, expected) in [
         ("assert x.deadline <= 24h", "warning AIC0122"),
+        ("assert x.env[\"A\"] == \"a\"", ""),
+        ("assert x.env[\"B\"] == \"a\"", "warning AIC0122"),
         ("if x.deadline > 1h { assert false }", "warning AIC0122"),
         ("let n = x.cpu, if n > 1 { assert false } else { assert n == 1 }", ""),
         ("for p in all.pools { if p.gpus > x.gpus { assert false } }", "error AIC0120"),
     ] {
-        let lines = format!("{}\nfor x in all.workloads {{ {policy} }}", job(""));
+        let lines = format!("{}\nfor x in all.workloads {{ {policy} }}", job("env { A = \"a\" }"));
         assert_eq!(findings("0.7", &lines), expected, "{policy}");
     }
 }
@@ -109,6 +114,9 @@ fn slips_and_lossy_overrides_have_a_fix() {
         (job("env { CORES = 0-3 }"), "AIC0214", "\"0-3\""),
         (chart("days = [2026 - 01 - 05]"), "AIC0214", "\"2026-01-05\""),
         (job(r#"args = ["-s ${_stage}"]"#), "AIC0215", "-s {_stage}"),
+        (job(r#"args = ["_stage=1; ls ${_stage}"]"#), "AIC0215", "${{_stage}}"),
+        (chart(r#"a = "{{ item.name | upper }}""#), "AIC0215", "{{{{ item.name | upper }}}}"),
+        (chart(r#"a = "${{ github.sha }}""#), "AIC0215", "${{{{ github.sha }}}}"),
         (job(r#"args = ["[0-9]{3}"]"#), "AIC0215", "[0-9]{{3}}"),
         (chart(r#"a = "{{ if .Values.a }}x{{ end }}""#), "AIC0215", "}}}}x{{{{ end }}}}"),
         (chart(r#"a = "{{ $labels.node }}""#), "AIC0215", "{{{{ $labels.node }}}}"),
@@ -133,14 +141,12 @@ fn slips_and_lossy_overrides_have_a_fix() {
 fn ordinary_text_and_overrides_get_no_warning() {
     for lines in [
         job("env { UMASK = 0022, WORKERS = 8 - 1, OFFSET = (0 - 3) }"),
-        job(
-            r#"args = ["{{\"a\": 1}}", "{{.items[0]}}", "${{HOME}}", "{{ print $1 }}", "${(2)}", "{7:03}"]"#,
-        ),
+        job(r#"args = ["{{\"a\": 1}}", "{{.items[0]}}", "${{HOME}}"]"#),
+        job(r#"args = ["{{ print $1 }}", "${(2)}", "{7:03}"]"#),
         job("..{ env { A = 1 } }, env { A = 2, B = 3 }"),
         job("..{ env { A = 1 } }, @allow(AIC0125, \"has no A\") env { B = 3 }"),
-        job(
-            "let a = { env { A = 1 } }, let b = { env { B = 1 } }, ..a, ..b, env { ..a.env, ..b.env }",
-        ),
+        job("let a = { env { A = 1 } }, let b = { env { B = 1 } }, \
+            ..a, ..b, env { ..a.env, ..b.env }"),
         chart("replicas = 1, if _stage == prod { replicas = 3 }"),
         "let _rate = 400Gb / 1s".into(),
     ] {
@@ -191,5 +197,20 @@ fn a_setting_is_converted_by_its_type() {
         let c = compile("0.7", &format!("param p : {ty}"), options);
         assert_eq!(c.answers[0].as_deref(), Some(expected), "{ty} {text}");
         assert!(!c.has_errors(), "{:?}", c.diagnostics);
+    }
+}
+
+#[test]
+fn eval_reports_the_mistakes_of_its_expression() {
+    for (version, expected) in [("0.6", 0), ("0.7", 1)] {
+        let config = format!("[project]\naic = \">={version}\"\n");
+        let dir = crate::common::directory(&[
+            ("cluster.aic", BASE),
+            ("t.csv", "a\n1\n"),
+            ("aic.toml", &config),
+        ]);
+
+        let (code, _, errors) = crate::common::aic(dir.path(), &["eval", "max(1h, 90m)"]);
+        assert_eq!((code, errors.contains("AIC0203")), (expected, true), "{errors}");
     }
 }

@@ -194,7 +194,8 @@ fn a_faulty_product_causes_no_errors_in_its_users() {
     for (old, new) in [
         (
             "sn2201 { power = 250W }",
-            "sn2201 { ports = 4, cage access[1] { connector = rj45, rate = 1Gb/s } }",
+            "sn2201 { ports = 4, @allow(AIC0125, \"another cage\")
+              cage access[1] { connector = rj45, rate = 1Gb/s } }",
         ),
         (
             "system cpu_server  : cpu_1u      {",

@@ -96,6 +96,8 @@ pub fn compared_as_text(
         .at(operation.span(), "compared character by character");
     match cell {
         Some(cell) => diagnostic.write(operation.left.span, &format!("{cell} * 1")),
+        None if a.parse::<std::net::IpAddr>().is_ok() => diagnostic
+            .help("write addresses without quotes, or declare a type, as in `let a : Ip = …`"),
         None => diagnostic.help("give one side a type, as in `let least : Version = \"12.8\"`"),
     }
 }

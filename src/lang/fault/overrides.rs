@@ -24,6 +24,8 @@ pub fn discarded_keys(
     .at(last, "replaces all keys")
     .at(earlier, "first set here");
 
+    let is_bare = name.chars().all(|c| crate::syntax::is_word_char(c) || c == ' ');
+    let name = if is_bare { name.into() } else { format!("{name:?} =") };
     let merging = match merge {
         Some(Merge { spread, at, text }) => {
             diagnostic.fixes.push(Fix {
@@ -49,4 +51,10 @@ pub fn duplicate_key(name: &str, [last, earlier]: [Span; 2]) -> Diagnostic {
         .at(last, "this value applies")
         .at(earlier, "first set here")
         .help("remove one of the values")
+}
+
+pub fn discarded_variable(name: &str, last: Span) -> Diagnostic {
+    Diagnostic::warning("AIC0125", format!("`$({name})` cannot read the value that it replaces"))
+        .at(last, "the pod gets only this value")
+        .help("put the earlier value into a `let`, and interpolate it in both places")
 }

@@ -219,7 +219,7 @@ impl<'a> Parser<'a> {
         self.diagnostics.push(
             Diagnostic::error("AIC0207", "this number has too many digits")
                 .at(span, "here")
-                .help("use at most 38 digits and an exponent from -38 to 38, or write a string"),
+                .help("write a string; without its exponent, a number can have at most 38 digits"),
         );
         ExprKind::Broken
     }
