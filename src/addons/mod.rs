@@ -18,12 +18,12 @@ pub use chart::Chart;
 use operators::{Catalogued, Operator, Wave, calico, cilium};
 
 use crate::base::compact::Order as _;
+use crate::base::folder::Folder;
 use crate::base::{Diagnostic, Span};
 use crate::design::{Cni, Design};
 use crate::design::{Existing, GatewayController, PodSecurity};
 use crate::lang::Lang;
 use crate::nodes::Nodes;
-use crate::objects::folder::Folder;
 use crate::topology::Topology;
 use crate::versions;
 use files::Files;

@@ -1,11 +1,13 @@
 //! Types shared by all compiler stages: sources, spans, diagnostics, exact quantities and names.
 
+pub(crate) mod bundle_path;
 pub(crate) mod compact;
 pub mod diagnostic;
 pub(crate) mod diff;
 pub(crate) mod endpoint;
 pub mod escape;
 pub(crate) mod exact;
+pub(crate) mod folder;
 pub(crate) mod image;
 pub(crate) mod k8s_quantity;
 pub mod names;

@@ -17,6 +17,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use crate::Compilation;
+use crate::base::bundle_path::BundlePath;
 use crate::base::compact::{IntoMap as _, Order as _};
 use crate::base::parallel;
 use crate::lower::object::Document;
@@ -61,7 +62,7 @@ pub fn render(artifacts: Artifacts, c: &Compilation) -> Files {
 fn slowest_first(files: &Files) -> Vec<(&str, &File)> {
     let mut order: Vec<(&str, &File)> = files.iter().map(|(path, file)| (&**path, file)).collect();
     order.order_by_key(|(path, file)| {
-        (matches!(file, File::Text(_)), path.starts_with("network/switches/"))
+        (matches!(file, File::Text(_)), BundlePath(path).is_switch_configuration())
     });
     order
 }

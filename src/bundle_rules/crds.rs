@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::base::Diagnostic;
+use crate::base::bundle_path::{Area, BundlePath};
 use crate::base::names::list_of;
 use crate::lower::object::Document;
 use crate::lower::{Artifacts, Content};
@@ -15,7 +16,7 @@ fn custom_resources(artifacts: &Artifacts) -> Vec<Object<'_>> {
 
 /// Returns whether a file is applied to the cluster. Other files configure hosts.
 fn is_applied(path: &str) -> bool {
-    path.starts_with("kubernetes/") || path.starts_with("install/")
+    BundlePath(path).is_under(Area::Kubernetes) || BundlePath(path).is_under(Area::Install)
 }
 
 fn objects_in<'a>((path, content): (&'a String, &'a Content)) -> impl Iterator<Item = Object<'a>> {

@@ -15,10 +15,9 @@ use super::machines;
 use super::objects::{self, Object, Objects, kind_of};
 use super::provenance::{Override, Provenance};
 use super::rail_policies;
-use super::{
-    Change, ChangeKind, Impact, Plan, Side, Texts, Touched, charts, is_derived, is_for_people,
-    scope, tables,
-};
+use super::{Change, ChangeKind, Impact, Plan, Side, Texts, Touched, charts, scope, tables};
+use crate::base::bundle_path::{Area, BundlePath, PLAN};
+use crate::base::folder::Folder;
 use crate::base::names::some_of;
 use crate::design::distributions::K3S_CLASS;
 use crate::lower::provision::{InstallPlan, PATH};
@@ -187,7 +186,7 @@ impl ImpactAnalyzer<'_> {
         let missing = Vec::from_iter(missing.map(|file| file.path.to_owned()));
 
         for (field, mut paths) in [("missing", missing), ("altered", self.old.texts.altered())] {
-            paths.retain(|path| !is_for_people(path));
+            paths.retain(|path| !BundlePath(path).is_for_people());
             if !paths.is_empty() {
                 self.setting(OLD_BUNDLE, field, ["", &some_of(&paths)], impact::INCOMPLETE);
             }
@@ -273,8 +272,7 @@ impl ImpactAnalyzer<'_> {
         fact: &'static Fact,
     ) {
         let origin = Some((declaration, None));
-        let subject =
-            Subject { file: "plan.json", object: Some(name), origin, ..Subject::default() };
+        let subject = Subject { file: PLAN, object: Some(name), origin, ..Subject::default() };
 
         let path = Path(vec![Step::Key(field.into())]);
         let fields = vec![Field { path, old: Some(old.into()), new: Some(new.into()) }];
@@ -291,7 +289,7 @@ impl ImpactAnalyzer<'_> {
             old: Some(old.into()),
             new: Some(new.into()),
         };
-        let subject = Subject { file: "plan.json", object: Some(name), ..Subject::default() };
+        let subject = Subject { file: PLAN, object: Some(name), ..Subject::default() };
         self.add(
             subject,
             ChangeKind::Fields { renamed_from: None, fields: vec![field] },
@@ -316,7 +314,7 @@ impl ImpactAnalyzer<'_> {
         let has_owners = has_units || self.controllers[0] == "flux";
         if !has_owners
             || self.controllers[0] != self.controllers[1]
-            || !old.file.starts_with("kubernetes/")
+            || !BundlePath(&old.file).is_under(Area::Kubernetes)
         {
             return;
         }
@@ -359,7 +357,7 @@ impl ImpactAnalyzer<'_> {
             };
 
             let name = format!("{MACHINE}{}", pair.old.name);
-            let subject = Subject { file: "plan.json", object: Some(&name), ..Subject::default() };
+            let subject = Subject { file: PLAN, object: Some(&name), ..Subject::default() };
             self.add(subject, ChangeKind::Fields { renamed_from: None, fields }, Some(fact));
         }
         Ok(())
@@ -568,7 +566,7 @@ impl ImpactAnalyzer<'_> {
 
     fn text(&mut self, path: &str, kind: ChangeKind) {
         let fact = match &kind {
-            _ if is_derived(path) => None,
+            _ if BundlePath(path).is_derived() => None,
             ChangeKind::Added { .. } => Some(fact_of_file("", path, When::Added)),
             ChangeKind::Removed => Some(fact_of_file("", path, When::Removed)),
             ChangeKind::Lines { rows, .. } if self.has_only_bmcs(path, rows) => {
@@ -636,7 +634,7 @@ impl ImpactAnalyzer<'_> {
 /// Returns the hosts connected to a switch's changed ports, based on the port descriptions. Returns
 /// `None` if the change is not limited to ports.
 fn hosts_on_changed_ports(file: &str, fields: &[Field]) -> Option<BTreeSet<String>> {
-    if !file.starts_with("network/switches/") || fields.is_empty() {
+    if !BundlePath(file).is_switch_configuration() || fields.is_empty() {
         return None;
     }
     // This entry matches no host, so a set with no other entries affects no hosts.
@@ -725,7 +723,8 @@ fn fact_of(object: &Object, when: When) -> &'static Fact {
 
 /// Adding or removing a host's configuration file has the same impact as changing it.
 fn fact_of_file(kind: &str, file: &str, when: When) -> &'static Fact {
-    let is_on_host = file.starts_with("hosts/") || file.starts_with("control-plane/");
+    let is_on_host =
+        BundlePath(file).is_under(Area::Hosts) || BundlePath(file).is_under(Area::ControlPlane);
     let as_change = || impact::of_object(kind, file, When::Changed).filter(|_| is_on_host);
     impact::of_object(kind, file, when).or_else(as_change).unwrap_or(UNKNOWN)
 }
@@ -756,8 +755,8 @@ fn changed_devices(kind: &ChangeKind, scope: &super::scope::Scope) -> BTreeSet<S
 fn effective_impact(impact: Impact, file: &str, kind: &ChangeKind, touches: &Touched) -> Impact {
     let is_new = matches!(kind, ChangeKind::Added { .. });
     let drains = matches!(impact, Impact::Drain | Impact::Reboot);
-    let needs_hosts =
-        is_new && (drains || file.starts_with("hosts/")) || drains && file.starts_with("network/");
+    let needs_hosts = is_new && (drains || BundlePath(file).is_under(Area::Hosts))
+        || drains && BundlePath(file).is_under(Area::Network);
     if needs_hosts && touches.hosts == 0 { Impact::None } else { impact }
 }
 
@@ -904,14 +903,14 @@ fn is_of_addon(object: &Object) -> bool {
 fn is_unchecked(subject: &Subject, kind: &ChangeKind, fact: Option<&Fact>) -> bool {
     let has_no_rule =
         fact.is_some_and(|fact| [UNKNOWN.why, overrides::PATCHED.why].contains(&fact.why));
-    let is_users = subject.file.starts_with("kubernetes/workloads/")
-        || subject.file.starts_with(charts::FOLDER);
+    let is_users =
+        BundlePath(subject.file).is_in(Folder::Workloads) || BundlePath(subject.file).is_rendered();
     let is_custom =
         !crate::openapi::is_built_in(subject.group) || subject.group == "apiextensions.k8s.io";
     let is_removed =
         matches!(kind, ChangeKind::Removed | ChangeKind::Fields { renamed_from: Some(_), .. });
-    let can_destroy = subject.file.starts_with("cluster/")
-        || subject.file.starts_with("install/")
+    let can_destroy = BundlePath(subject.file).is_under(Area::Cluster)
+        || BundlePath(subject.file).is_under(Area::Install)
         || (is_users && is_custom && is_removed);
 
     has_no_rule && !can_destroy
@@ -919,9 +918,12 @@ fn is_unchecked(subject: &Subject, kind: &ChangeKind, fact: Option<&Fact>) -> bo
 
 /// The release whose values or chart a change concerns.
 fn release_of(change: &Change) -> Option<&str> {
-    match change.file.split('/').collect::<Vec<_>>()[..] {
-        ["install", release, "values.yaml"] | ["install", release, "chart", ..] => Some(release),
-        ["install", ..] => change.object.as_deref()?.rsplit('/').next(),
+    let path = change.path();
+    match path.area() {
+        Area::Install if path.is_local_chart() || path.file_name() == "values.yaml" => {
+            path.release()
+        }
+        Area::Install => change.object.as_deref()?.rsplit('/').next(),
         _ => change.object.as_deref()?.strip_prefix(RELEASE),
     }
 }

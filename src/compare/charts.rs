@@ -8,9 +8,7 @@ use serde_json::Value;
 use super::releases::{Release, releases};
 use super::{Side, provides};
 use crate::base::Sources;
-
-/// The directory of the rendered objects. It exists only during a comparison.
-pub(super) const FOLDER: &str = "kubernetes/charts/";
+use crate::base::bundle_path::RENDERED;
 
 /// Runs `helm template` for a release of a bundle.
 pub(crate) type Render<'a> = &'a dyn Fn(&Side, &str, &Release) -> Result<String, String>;
@@ -45,7 +43,7 @@ impl Extended<'_> {
 }
 
 pub(super) fn file(release: &str) -> String {
-    format!("{FOLDER}{release}/objects.yaml")
+    format!("{RENDERED}{release}/objects.yaml")
 }
 
 /// The files of a release's local chart, by their path in the chart.

@@ -3,14 +3,15 @@
 use super::fields::{self, Field};
 use super::objects::{self, Document};
 use super::tables::Table;
-use super::{ChangeKind, Side, Texts, is_derived, pieces, scripts};
+use super::{ChangeKind, Side, Texts, pieces, scripts};
+use crate::base::bundle_path::{BundlePath, PLAN};
 use crate::base::parallel;
 
 /// Bundle metadata, which is excluded from the comparison.
 const METADATA_FILES: [&str; 2] = ["aic.map.json", ".aic-files"];
 
 /// These files have hundreds of megabytes in the largest clusters, so they are read one at a time.
-const LARGE: [&str; 3] = ["network/cables.csv", "network/ports.csv", "plan.json"];
+const LARGE: [&str; 3] = ["network/cables.csv", "network/ports.csv", PLAN];
 
 pub(super) struct File<'a> {
     pub path: &'a str,
@@ -88,19 +89,14 @@ fn difference(path: &str, old: Option<String>, new: Option<String>) -> Result<Di
     if old == new {
         return Ok(Difference::None);
     }
-    // Helm templates and the user's host files need not be valid YAML.
-    let is_copied = matches!(
-        path.split('/').collect::<Vec<_>>()[..],
-        ["install", _, "chart", ..] | ["hosts", _, "files", ..]
-    );
-    if path.ends_with(".yaml") && !is_copied && !is_derived(path) {
+    if BundlePath(path).has_documents() {
         return documents(path, &old.unwrap_or_default(), &new.unwrap_or_default());
     }
     Ok(Difference::Text(match (old, new) {
         (_, None) => ChangeKind::Removed,
         (None, Some(text)) => ChangeKind::Added { value: text.into() },
         (Some(old), Some(text))
-            if is_derived(path) || scripts::have_same_task(path, &old, &text) =>
+            if BundlePath(path).is_derived() || scripts::have_same_task(path, &old, &text) =>
         {
             ChangeKind::Derived { text }
         }

@@ -12,6 +12,7 @@ use super::drift::is_managed_by_aic;
 use super::fields::{Field, KEYS, Path, Step, name};
 use super::impact::{self, Impact};
 use super::objects::{self, Object, Objects, kind_of, name_of};
+use crate::base::bundle_path::{Area, BundlePath};
 use crate::base::compact::{IntoMap as _, Order as _};
 use crate::manifests::pods::quantity;
 
@@ -158,9 +159,9 @@ fn objects_of_bundle(design: &Side) -> Result<Objects, String> {
 }
 
 fn is_applied(path: &str) -> bool {
-    path.starts_with("kubernetes/")
+    BundlePath(path).is_under(Area::Kubernetes)
         && path.ends_with(".yaml")
-        && !path.ends_with("kustomization.yaml")
+        && !BundlePath(path).is_kustomization()
 }
 
 /// Returns whether the dump would include the object if it existed. Objects with generated names

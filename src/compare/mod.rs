@@ -54,6 +54,7 @@ pub use scope::Touched;
 pub(crate) use secrets::hide;
 pub use verdict::Loss;
 
+use crate::base::bundle_path::{BundlePath, PLAN};
 use crate::base::compact::Order as _;
 use crate::base::{Sources, parallel};
 use crate::lower::provision::{self, InstallPlan};
@@ -81,7 +82,7 @@ impl Side<'_> {
 
     #[cfg(not(target_arch = "wasm32"))]
     pub(crate) fn kubernetes_version(&self) -> Option<String> {
-        Some(self.json::<Plan>("plan.json").ok()?.cluster.kubernetes)
+        Some(self.json::<Plan>(PLAN).ok()?.cluster.kubernetes)
     }
 
     /// Parses a JSON file. A missing file is treated as `{}`.
@@ -233,44 +234,6 @@ fn as_lines<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error>
     serializer.collect_seq(text.lines())
 }
 
-/// Files that only repeat information from other files.
-const DERIVED: [&str; 9] = [
-    "hosts/nics.csv",
-    "images.csv",
-    "plan.json",
-    "/hosts.csv",
-    "network/ports.csv",
-    "network/bom.csv",
-    "network/links.csv",
-    "network/flows.csv",
-    ".aic-cluster",
-];
-
-const DOCUMENTS: [&str; 2] = [".md", ".svg"];
-
-/// Playbooks, scripts and tests that only an administrator runs. Their inputs are compared instead.
-const TOOLS: [&str; 9] = [
-    "users/",
-    "ansible/",
-    "acceptance/",
-    "hosts/aic-",
-    "install/install.sh",
-    "install/keep-secret.sh",
-    "install/operate.sh",
-    "install/ready.sh",
-    "install/replicas.sh",
-];
-
-fn is_derived(path: &str) -> bool {
-    DERIVED.iter().any(|end| path.ends_with(end)) || is_for_people(path)
-}
-
-/// Whether only people read or run a file, so that a comparison learns nothing from it.
-fn is_for_people(path: &str) -> bool {
-    DOCUMENTS.iter().any(|end| path.ends_with(end))
-        || TOOLS.iter().any(|start| path.starts_with(start))
-}
-
 /// Compares two bundles.
 pub fn compare(old: &Side, new: &Side) -> Result<Comparison, String> {
     compare_with(old, new, Texts::Keep).map(|comparison| comparison.with_work([old, new]))
@@ -317,7 +280,7 @@ enum Texts {
 }
 
 fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, String> {
-    let [before, after] = parallel::both(&[old, new], |side| side.json::<Plan>("plan.json"));
+    let [before, after] = parallel::both(&[old, new], |side| side.json::<Plan>(PLAN));
     let (before, after) = (before?, after?);
     if let format @ 2.. = before.format.max(after.format) {
         return Err(format!("plan.json: this version does not know format {format}; upgrade aic"));
@@ -435,6 +398,10 @@ impl Comparison {
 }
 
 impl Change {
+    fn path(&self) -> BundlePath<'_> {
+        BundlePath(&self.file)
+    }
+
     fn is(&self, kind: GroupKind) -> bool {
         let name = self.object.as_deref().and_then(|name| name.split(' ').next());
         name == Some(kind.kind) && kind.groups.contains(&&*self.group)

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
+use crate::base::bundle_path::{Area, BundlePath};
+
 /// A bundle's source map.
 #[derive(Debug, Default, Deserialize)]
 pub struct Provenance {
@@ -41,10 +43,11 @@ impl Provenance {
     /// The line of the declaration that owns the folder of a file which has no entry, such as a
     /// user manifest.
     pub(super) fn line_of_folder(&self, file: &str) -> Option<&str> {
-        let declaration = match file.split('/').collect::<Vec<_>>()[..] {
-            ["kubernetes", "workloads", name, ..] => format!("workload.{name}"),
-            ["kubernetes", "charts", name, ..] => format!("addon.{name}"),
-            ["control-plane", ..] => "control_plane".to_owned(),
+        let path = BundlePath(file);
+        let declaration = match (path.workload(), path.rendered_release()) {
+            (Some(name), _) => format!("workload.{name}"),
+            (_, Some(name)) => format!("addon.{name}"),
+            _ if path.is_under(Area::ControlPlane) => "control_plane".to_owned(),
             _ => return None,
         };
         let mut entries = self.files.values().flatten();

@@ -6,6 +6,7 @@
 use super::fields::{Field, Step};
 use super::provides::Lost;
 use super::{Change, ChangeKind, Impact, impact};
+use crate::base::folder::Folder;
 
 /// The fields of a Deployment that could hide its data or stop it.
 const OF_DEPLOYMENTS: &[&str] = &["image", "replicas", "subPath", "claimName"];
@@ -22,9 +23,9 @@ const OF_ADDRESSES: &[&str] = &[
 
 pub(super) fn keep_impacts(lost: &[Lost], changes: &mut [Change]) {
     // Version 0.4.0 did not judge policies if the same change removed a workload.
-    let removes_pods = changes.iter().any(|change| {
-        change.what == ChangeKind::Removed && change.file.starts_with("kubernetes/workloads/")
-    });
+    let removes_pods = changes
+        .iter()
+        .any(|change| change.what == ChangeKind::Removed && change.path().is_in(Folder::Workloads));
 
     for loss in lost {
         for change in changes.iter_mut().filter(|change| change.impact <= Impact::Unknown) {

@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::Side;
 use super::impact::{Fact, gitops, overrides, releases as facts};
 use super::objects::{self, Objects};
+use crate::base::folder::Folder;
 use crate::base::version::Version;
 
 /// The files in which Flux and Argo CD list releases.
@@ -185,7 +186,7 @@ pub(super) fn version_risk(name: &str, old: &str, new: &str) -> Option<&'static 
 /// Other rules judge the removal of a built-in add-on that no StorageClass needs.
 fn removal(name: &str, classes: &str) -> Option<&'static Fact> {
     let Some(operator) = crate::addons::operators::named(name) else { return Some(facts::REMOVED) };
-    let serves_storage = operator.serves.contains(&crate::objects::folder::Folder::Storage);
+    let serves_storage = operator.serves.contains(&Folder::Storage);
     let word = name.trim_start_matches("csi-driver-").split("-provisioner").next().unwrap_or(name);
     let mut provisioners = classes.lines().filter(|line| line.starts_with("provisioner:"));
     (serves_storage && provisioners.any(|line| line.contains(word)))

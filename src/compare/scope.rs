@@ -10,7 +10,9 @@ use serde::Serialize;
 use super::impact::Impact;
 use super::plan::{Host, Plan, Volume, Workload};
 use super::{Side, tables};
+use crate::base::bundle_path::{Area, BundlePath, PLAN};
 use crate::base::compact::IntoMap as _;
+use crate::base::folder::Folder;
 use crate::design::HostRole;
 
 /// The resources that a change affects. Based on the old plan, which describes the running cluster.
@@ -139,34 +141,33 @@ impl<'a> Scope<'a> {
         if let Some(node) = node_of(object) {
             return self.touched(self.host_indices([node]));
         }
-        let mut path = file.split('/');
-        match (path.next(), path.next()) {
-            (Some("hosts"), _) if host_of(object).is_some() => {
+        let path = BundlePath(file);
+        let is_of_release = path.is_under(Area::Install) || path.is_rendered() || file == PLAN;
+        match (path.area(), path.folder()) {
+            (Area::Hosts, _) if host_of(object).is_some() => {
                 self.touched(self.host_indices(host_of(object)))
             }
-            (Some("hosts"), Some(pool)) => self.touched(self.pool(pool)),
-            (Some("kubernetes"), Some("rails")) if source.starts_with("network.") => {
+            (Area::Hosts, _) => {
+                self.touched(path.pool().map(|pool| self.pool(pool)).unwrap_or_default())
+            }
+            (_, Some(Folder::Rails)) if source.starts_with("network.") => {
                 let pools = self.plan.pools_on_rail(source.split('.').nth(1).unwrap_or_default());
                 self.touched(self.hosts(|host| pools.contains(&*host.pool)))
             }
             _ if object.starts_with("NVIDIADriver ") => self.declared(impact, source),
-            (Some("kubernetes"), Some("gpu")) if !named.is_empty() => {
+            (_, Some(Folder::Gpu)) if !named.is_empty() => {
                 self.touched(self.host_indices(named.iter().copied()))
             }
             // One policy applies to all GPUs.
-            (Some("kubernetes"), Some("gpu")) => {
-                self.touched(self.hosts(|host| self.plan.gpus(host) > 0))
-            }
-            (Some("network"), Some("switches")) if named.is_empty() => {
+            (_, Some(Folder::Gpu)) => self.touched(self.hosts(|host| self.plan.gpus(host) > 0)),
+            _ if path.is_switch_configuration() && named.is_empty() => {
                 self.touched(self.attached_hosts(device_of(file)))
             }
             // Only a drain is known to reach the hosts and their workloads.
-            (Some("install" | "plan.json"), _) | (Some("kubernetes"), Some("charts"))
-                if impact < Impact::Drain || impact == Impact::Unknown =>
-            {
+            _ if is_of_release && (impact < Impact::Drain || impact == Impact::Unknown) => {
                 Touched::default()
             }
-            (Some("network"), _) => self.touched(self.host_indices(named.iter().copied())),
+            (Area::Network, _) => self.touched(self.host_indices(named.iter().copied())),
             _ => self.declared(impact, source),
         }
     }
@@ -300,7 +301,7 @@ pub(super) fn node_of(object: &str) -> Option<&str> {
 /// The host name in a per-host document name, such as `hosts/gpu/netplan.yaml of gpu-0`.
 pub(super) fn host_of(object: &str) -> Option<&str> {
     let (file, host) = object.split_once(" of ")?;
-    (file.ends_with(".yaml") || file.starts_with("hosts/")).then_some(host)
+    (file.ends_with(".yaml") || BundlePath(file).is_under(Area::Hosts)).then_some(host)
 }
 
 /// The device that a file configures, such as `leaf-0` for `network/switches/leaf-0.conf`.

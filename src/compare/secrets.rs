@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::fields::{Field, Path, Step};
 use super::{Change, ChangeKind};
+use crate::base::bundle_path::Area;
 use crate::base::redact;
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
@@ -11,13 +12,11 @@ const LAST_APPLIED: &str = "metadata.annotations.kubectl_kubernetes_io/last-appl
 
 pub(super) fn hide_in_change(change: &mut Change) {
     let object = change.object.as_deref().unwrap_or("");
-    let is_chart =
-        matches!(change.file.split('/').collect::<Vec<_>>()[..], ["install", _, "chart", ..]);
-    let is_opaque =
-        is_chart || change.has_user_values || change.file.starts_with(super::charts::FOLDER);
+    let is_chart = change.path().is_local_chart();
+    let is_opaque = is_chart || change.has_user_values || change.path().is_rendered();
 
     match &mut change.what {
-        ChangeKind::Added { value } if is_opaque || change.file.starts_with("install/") => {
+        ChangeKind::Added { value } if is_opaque || change.path().is_under(Area::Install) => {
             hide_unknown(&[], value, "new")
         }
         ChangeKind::Added { value } => hide(object, &Path::default(), Some(value), "new"),

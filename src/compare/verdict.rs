@@ -5,6 +5,7 @@ use serde::Serialize;
 use super::provenance::Provenance;
 use super::provides::{Lost, Source};
 use super::{Change, ChangeKind, Comparison, Impact, released};
+use crate::base::bundle_path::{Area, BundlePath, PLAN};
 use crate::base::names::{count_of, some_of};
 
 /// Something that the old revision provides and the new one does not.
@@ -59,8 +60,10 @@ impl Loss {
     /// Stands for the unknown losses since a revision that cannot be compiled.
     #[cfg(not(target_arch = "wasm32"))]
     pub(crate) fn of_invalid_base(new: &super::Side) -> Self {
-        let files =
-            new.paths.iter().filter(|path| *path == "plan.json" || path.starts_with("kubernetes/"));
+        let files = new
+            .paths
+            .iter()
+            .filter(|path| *path == PLAN || BundlePath(path).is_under(Area::Kubernetes));
         Self {
             subject: "the comparison with the old revision".into(),
             message: "The old revision has errors, so its losses are not checked.".into(),
@@ -145,7 +148,7 @@ impl Change {
                     || fields.iter().any(|field| field.path.pointer().split('/').any(is_of_program))
             }
             ChangeKind::Lines { .. } => {
-                self.file.starts_with("hosts/")
+                self.path().is_under(Area::Hosts)
                     && self.why.is_some()
                     && !self.file.ends_with(".json")
             }

@@ -28,7 +28,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use crate::Compilation;
-use crate::objects::{folder, kinds, metrics, proxy};
+use crate::objects::{kinds, metrics, proxy};
 pub use crate::objects::{object, yaml};
 use object::Document;
 

@@ -6,6 +6,8 @@ use super::kubernetes::admission;
 use super::object::Document;
 use super::{Artifacts, Content};
 use crate::Compilation;
+use crate::base::bundle_path::{Area, BundlePath};
+use crate::base::folder::Folder;
 use crate::base::names::{list_of, matches, nearest};
 use crate::base::{Diagnostic, Severity, Span};
 use crate::design::Patch;
@@ -67,7 +69,7 @@ pub fn apply(c: &Compilation, artifacts: &mut Artifacts) -> Applied {
 
 /// Whether the bundle applies a document to the cluster. The manifest rules check such objects.
 pub(crate) fn is_applied(path: &str, value: &Value) -> bool {
-    path.starts_with("kubernetes/")
+    BundlePath(path).is_under(Area::Kubernetes)
         && [&value["apiVersion"], &value["kind"], &value["metadata"]["name"]]
             .iter()
             .all(|field| field.is_string())
@@ -225,7 +227,7 @@ fn patch_document(
         }
 
         let is_placed =
-            path.starts_with("kubernetes/workloads/") && !templates::all(old).is_empty();
+            BundlePath(path).is_in(Folder::Workloads) && !templates::all(old).is_empty();
         let field = SCHEDULING_FIELDS
             .iter()
             .filter(|_| !is_placed && old["rules"].is_null())

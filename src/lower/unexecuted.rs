@@ -3,6 +3,8 @@
 use std::fmt::Write as _;
 
 use super::Artifacts;
+use crate::base::bundle_path::BundlePath;
+use crate::base::folder::Folder;
 use crate::design::Distribution::{self, Aks, Eks, Gke, K3s, Kubeadm, Openshift, Rke2, Talos};
 use crate::design::StorageWord::{Ceph, External, LocalPath, Nfs};
 use crate::design::{
@@ -51,7 +53,7 @@ const FEATURES: &[Feature] = &[
         not_executed: "Loading the files into a switch operating system",
         is_used: |_, bundle| {
             bundle.files.keys().any(|path| {
-                path.starts_with("network/switches/")
+                BundlePath(path).is_switch_configuration()
                     && [".yaml", ".json", ".cfg"].iter().any(|end| path.ends_with(end))
             })
         },
@@ -150,7 +152,7 @@ const FEATURES: &[Feature] = &[
             bundle
                 .files
                 .keys()
-                .any(|path| path.starts_with("kubernetes/storage/") && path.contains("snapshot"))
+                .any(|path| BundlePath(path).is_in(Folder::Storage) && path.contains("snapshot"))
         },
     },
     Feature {

@@ -1,6 +1,5 @@
 //! API types and helpers that both the add-on stage and the bundle generator use.
 
-pub mod folder;
 pub mod kinds;
 pub mod merge;
 pub mod metrics;

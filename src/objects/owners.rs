@@ -1,6 +1,7 @@
 //! The fields of generated objects that another program takes over, and how installers treat them.
 //! `install.sh`, `aic rollout` and the objects for Argo CD all read this record.
 
+use crate::base::folder::Folder;
 use crate::versions::{self, Chart};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -81,4 +82,9 @@ pub(crate) fn of_release(release: &str) -> Option<Treatment> {
     let mut own =
         ALL.into_iter().filter(|field| field.chart.is_some_and(|chart| chart.name == release));
     Some(own.next()?.treatment)
+}
+
+/// The options of `kubectl apply` for a directory of `kubernetes/`.
+pub(crate) fn options_for_folder(folder: Folder, has_ceph: bool) -> &'static str {
+    apply_options(|kind| kind == "CephCluster" && folder == Folder::Storage && has_ceph)
 }

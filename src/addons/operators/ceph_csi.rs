@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use super::{Existing, Operator, Wave, all_tolerations, rook, snapshots, spread_replicas};
 use crate::addons::Context;
+use crate::base::folder::Folder;
 use crate::design::PartKind;
-use crate::objects::folder::Folder;
 use crate::versions;
 
 /// The Ceph-CSI drivers release.

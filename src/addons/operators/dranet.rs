@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 
 use super::{Existing, Operator, Wave, for_rdma};
 use crate::addons::Context;
+use crate::base::folder::Folder;
 use crate::design::Rdma;
-use crate::objects::folder::Folder;
 use crate::versions;
 
 /// The DRANET release.

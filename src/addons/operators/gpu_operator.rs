@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use super::{Catalogued, Existing, Operator, Wave, control_plane_toleration, for_gpu};
 use crate::addons::Context;
+use crate::base::folder::Folder;
 use crate::design::GpuVendor;
-use crate::objects::folder::Folder;
 use crate::versions::{self, packages};
 
 /// The NVIDIA GPU Operator release.

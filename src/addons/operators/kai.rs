@@ -3,8 +3,8 @@
 use serde_json::json;
 
 use super::{Existing, Operator, Wave, for_scheduler};
+use crate::base::folder::Folder;
 use crate::design::Scheduler;
-use crate::objects::folder::Folder;
 use crate::versions;
 
 /// The KAI Scheduler release.

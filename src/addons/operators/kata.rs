@@ -7,9 +7,9 @@ use serde_json::{Map, Value, json};
 
 use super::{Operator, Wave};
 use crate::addons::Context;
+use crate::base::folder::Folder;
 use crate::design::{Capability, Pool, PoolId, Runtime};
 use crate::nodes::sandbox;
-use crate::objects::folder::Folder;
 use crate::objects::kinds::{agent_tolerations, pool_affinity};
 use crate::versions;
 

@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 use super::{Catalogued, Existing, Operator, Wave, for_scheduler, replicas};
 use crate::addons::Context;
 use crate::base::compact::{Order as _, map_of};
+use crate::base::folder::Folder;
 use crate::design::{Defaults, Design, Scheduler, WorkloadWord};
 use crate::nodes::resources::device_class;
-use crate::objects::folder::Folder;
 use crate::objects::kinds::openshift::{
     Admission, GangScheduling, Integrations, Kueue, KueueConfig, KueueSpec, WorkloadManagement,
 };

@@ -36,12 +36,12 @@ use k8s_openapi::api::core::v1::Toleration;
 use serde_json::{Value, json};
 
 use crate::addons::Context;
+use crate::base::folder::Folder;
 use crate::design::drivers::{DRIVERS, Driver, DriverNodes};
 use crate::design::{
     Cluster, Defaults, Distribution, Existing, Gateway, GpuVendor, Rdma, Scheduler, Storage,
 };
 use crate::nodes::PodShape;
-use crate::objects::folder::Folder;
 use crate::objects::kinds::agent_tolerations;
 use crate::objects::object::{Document, ObjectBuilder};
 use crate::versions::Chart;

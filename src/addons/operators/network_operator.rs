@@ -4,9 +4,9 @@ use serde_json::{Value, json};
 
 use super::{Catalogued, Existing, Operator, Wave, control_plane_toleration, for_rdma};
 use crate::addons::Context;
+use crate::base::folder::Folder;
 use crate::design::devices::{Agent, CniDirectories, Ports};
 use crate::design::{Defaults, Rdma};
-use crate::objects::folder::Folder;
 use crate::versions::{self, packages};
 
 /// The NVIDIA Network Operator release.

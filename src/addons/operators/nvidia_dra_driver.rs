@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 use super::{Existing, Operator, Wave};
 use crate::addons::Context;
+use crate::base::folder::Folder;
 use crate::design::{Allocation, GpuVendor, Pool, PoolId};
-use crate::objects::folder::Folder;
 use crate::objects::kinds::agent_tolerations;
 use crate::objects::kinds::pool_affinity;
 use crate::versions;

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::{Existing, Operator, Wave, replicas};
 use crate::addons::Context;
-use crate::objects::folder::Folder;
+use crate::base::folder::Folder;
 use crate::versions;
 
 /// The first volume that enables snapshots.

@@ -3,8 +3,8 @@
 
 use super::{Catalogued, Existing, Operator, Wave, for_rdma};
 use crate::addons::Context;
+use crate::base::folder::Folder;
 use crate::design::devices::sriov_leaves_firmware;
-use crate::objects::folder::Folder;
 use crate::objects::kinds::network_operator::{SriovOperatorConfig, SriovOperatorConfigSpec};
 use crate::objects::kinds::string_map;
 use crate::objects::object::{Document, ObjectBuilder};

@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 
 use super::{Existing, Operator, Wave, for_scheduler, replicas};
 use crate::addons::Context;
+use crate::base::folder::Folder;
 use crate::design::Scheduler;
 use crate::nodes::resources::is_gpu;
-use crate::objects::folder::Folder;
 use crate::versions;
 
 /// The Volcano release.

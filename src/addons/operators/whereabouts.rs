@@ -5,9 +5,9 @@
 use serde_json::json;
 
 use super::{Existing, Operator, Wave};
+use crate::base::folder::Folder;
 use crate::design::Ipam;
 use crate::design::devices::CniDirectories;
-use crate::objects::folder::Folder;
 use crate::versions;
 
 /// The Whereabouts release.

@@ -3,6 +3,8 @@
 use serde_json::Value;
 
 use super::{Fact, Impact, When};
+use crate::base::bundle_path::BundlePath;
+use crate::base::folder::Folder;
 use crate::compare::Side;
 use crate::compare::fields::{Field, Step};
 use crate::lower::install::contents;
@@ -101,10 +103,10 @@ pub fn has_units(side: &Side) -> bool {
 
 /// The name of the Kustomization or unit that applies a file of `kubernetes/`.
 pub fn owner(file: &str, has_units: bool) -> String {
-    match file.split('/').collect::<Vec<_>>()[..] {
-        [_, "workloads", name, _, ..] if has_units => workload_unit(name),
-        [_, folder, ..] => folder.to_owned(),
-        _ => String::new(),
+    let path = BundlePath(file);
+    match path.workload().filter(|_| has_units) {
+        Some(name) => workload_unit(name),
+        None => path.folder().map_or("", Folder::name).to_owned(),
     }
 }
 

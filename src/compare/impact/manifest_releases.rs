@@ -5,6 +5,8 @@ use serde_json::Value;
 use super::super::fields::Field;
 use super::super::releases::version_risk;
 use super::{Fact, Impact, overrides, releases, unquoted};
+use crate::base::bundle_path::BundlePath;
+use crate::base::folder::Folder;
 
 const VALUE: &Fact = &Fact::new(
     &[],
@@ -43,7 +45,7 @@ const K3S: Paths = Paths {
 impl Paths {
     /// `None` unless the object is a release in a user manifest.
     pub fn of(file: &str, object: &Value) -> Option<&'static Self> {
-        if !file.starts_with("kubernetes/workloads/") {
+        if !BundlePath(file).is_in(Folder::Workloads) {
             return None;
         }
 

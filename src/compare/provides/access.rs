@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::facts::{Facts, Guarantee, Permission};
 use super::world::{Object, World, entries, items, parse, selects, text};
+use crate::base::bundle_path::{Area, BundlePath};
 
 /// Each of these built-in roles includes those before it.
 const BUILT_IN: [&str; 3] = ["view", "edit", "admin"];
@@ -118,7 +119,7 @@ fn add_login(world: &World, facts: &mut Facts) {
         .side
         .paths
         .iter()
-        .filter(|path| path.starts_with("control-plane/") && path.ends_with(".yaml"))
+        .filter(|path| BundlePath(path).is_under(Area::ControlPlane) && path.ends_with(".yaml"))
     {
         let text = world.side.read(path).filter(|text| text.contains("oidc-"));
         // The comparison of the files reports invalid YAML.

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use super::facts::{Facts, Guarantee, Lost, Source, Topic};
 use super::grants::{API_SERVER, Direction, Grant, Grants, Peer, api_servers};
 use super::world::{NAMESPACE_NAME, Pods, World, entries, items, keys_of, selects, text};
+use crate::base::bundle_path::{Area, BundlePath, PLAN};
 use crate::base::names::{count_of, matches};
 use crate::lang::builtins::offset_address;
 
@@ -244,7 +245,7 @@ impl<'a> Network<'a> {
         });
         let new = new.or(party.pods.map(|pods| pods[NEW].owner).filter(|_| old.is_none()));
         let namespace = self.worlds[OLD].get("Namespace", "", &party.namespace);
-        (old.or(new).or(namespace).map_or("plan.json".into(), Source::from), new.map(Source::from))
+        (old.or(new).or(namespace).map_or(PLAN.into(), Source::from), new.map(Source::from))
     }
 
     fn lost_flows(
@@ -455,7 +456,7 @@ fn own_ranges(world: &World) -> BTreeSet<IpNet> {
         .side
         .paths
         .iter()
-        .filter(|path| path.starts_with("control-plane/") && path.ends_with(".yaml"))
+        .filter(|path| BundlePath(path).is_under(Area::ControlPlane) && path.ends_with(".yaml"))
     {
         all.extend(
             super::services::ranges(&json!(world.side.read(path)))

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::facts::{Facts, Guarantee, Lost, Source, Topic};
 use super::world::World;
+use crate::base::bundle_path::{Area, BundlePath, PLAN};
 use crate::base::names::some_of;
 use crate::design::HostRole;
 
-const PLAN: &str = "plan.json";
 pub const ADDRESSES: &str = "network/addresses.csv";
 
 /// A kind of device counts only if the `old` revision has it, so describing the racks of an
@@ -19,7 +19,7 @@ pub fn add(world: &World, old: &World, facts: &mut Facts) {
         .side
         .paths
         .iter()
-        .find(|path| path.starts_with("control-plane/") && path.ends_with(".yaml"))
+        .find(|path| BundlePath(path).is_under(Area::ControlPlane) && path.ends_with(".yaml"))
         .map_or(PLAN, String::as_str);
 
     let mut subjects: Vec<(String, Source)> = Vec::new();

@@ -6,12 +6,15 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use super::facts::{Facts, Guarantee};
+use crate::base::bundle_path::BundlePath;
+use crate::base::folder::Folder;
 use crate::base::parallel;
 use crate::compare::{Plan, Side};
 use crate::manifests::{kinds, selectors, templates};
 
 /// The generated objects of these folders contribute to no fact. The plan describes the Nodes.
-const WITHOUT_FACTS: [&str; 5] = ["nodes", "gpu", "network", "rails", "observability"];
+const WITHOUT_FACTS: [Folder; 5] =
+    [Folder::Nodes, Folder::Gpu, Folder::Network, Folder::Rails, Folder::Observability];
 
 /// The label that the API server gives to every namespace.
 pub const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
@@ -172,9 +175,9 @@ impl<'a> World<'a> {
 /// The objects of both bundles. A file that has not changed is parsed once.
 pub fn read(sides: [&Side; 2]) -> Result<[Vec<Object>; 2], String> {
     let has_facts = |path: &&String| {
-        let folder = path.strip_prefix("kubernetes/").and_then(|rest| rest.split_once('/'));
-        folder.is_some_and(|(folder, _)| !WITHOUT_FACTS.contains(&folder))
-            && [".yaml", ".yml", ".json"].iter().any(|end| path.ends_with(end))
+        let path = BundlePath(path);
+        (path.holds_objects() || path.is_kustomization() && path.workload().is_some())
+            && path.folder().is_none_or(|folder| !WITHOUT_FACTS.contains(&folder))
     };
     let paths = Vec::from_iter(sides[0].paths.union(&sides[1].paths).filter(has_facts));
     let files = parallel::each(&paths, 16, |path| -> Result<_, String> {
@@ -219,7 +222,7 @@ pub fn parse(path: &str, text: Option<&str>) -> Result<Vec<Object>, String> {
 /// Applies the namespace and the patches of each kustomization to the user's manifests.
 fn kustomized(mut objects: Vec<Object>) -> Result<Vec<Object>, String> {
     let has_settings = |object: &&Object| {
-        object.file.ends_with("/kustomization.yaml")
+        BundlePath(&object.file).is_kustomization()
             && (object.value["namespace"].is_string() || object.value["patches"].is_array())
     };
     for kustomization in Vec::from_iter(objects.iter().filter(has_settings).cloned()) {

@@ -82,9 +82,9 @@ fn is_derived(change: &Change) -> bool {
     match &change.what {
         ChangeKind::Derived { .. } => true,
         ChangeKind::Fields { fields, .. } => {
-            change.file.ends_with("kustomization.yaml") && fields.iter().all(listed)
+            change.path().is_kustomization() && fields.iter().all(listed)
         }
-        _ => change.file.ends_with("kustomization.yaml"),
+        _ => change.path().is_kustomization(),
     }
 }
 

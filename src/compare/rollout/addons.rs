@@ -7,6 +7,7 @@ use super::super::{Side, objects};
 use super::{Action, Rollout, Task};
 use crate::addons::operators::calico::pool_name;
 use crate::base::escape::shell_word;
+use crate::base::folder::Folder;
 use crate::lower::install::replicas;
 use crate::versions::{CALICO, KEDA, NVIDIA_DRA, PROMETHEUS_ADAPTER};
 
@@ -59,7 +60,7 @@ impl AddonSteps {
         for change in &comparison.changes {
             let is_issuer =
                 change.object.as_ref().is_some_and(|name| name.starts_with("ClusterIssuer "));
-            if is_issuer && change.file.starts_with("kubernetes/gateways/") {
+            if is_issuer && change.path().is_in(Folder::Gateways) {
                 steps.renewals.extend(reissue(sides, &change.file));
             }
         }
@@ -72,7 +73,7 @@ fn is_new_scaling(change: &super::Change) -> bool {
     use super::super::ChangeKind::{Added, Removed};
 
     matches!(change.what, Added { .. } | Removed)
-        && change.file.starts_with("kubernetes/workloads/")
+        && change.path().is_in(Folder::Workloads)
         && change.declaration.as_ref().is_some_and(|source| source.ends_with(".autoscale"))
 }
 

@@ -6,6 +6,7 @@ use super::objects::{delete, is_renamed};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, listed_names, names, select};
 use crate::base::escape::shell_word;
+use crate::base::folder::Folder;
 use crate::manifests::kinds;
 
 /// A controller whose ResourceClaimTemplate changes under the same name.
@@ -23,7 +24,7 @@ impl ClaimUser {
             let is_replaced = change.name().starts_with("ResourceClaimTemplate ")
                 && change.impact == Impact::Recreate
                 && !is_renamed(change);
-            if !is_replaced || !change.file.starts_with("kubernetes/workloads/") {
+            if !is_replaced || !change.path().is_in(Folder::Workloads) {
                 continue;
             }
 

@@ -10,10 +10,11 @@ use super::super::{Change, ChangeKind, Comparison, Impact, Plan, Side, rail_poli
 use super::objects::delete;
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
+use crate::base::bundle_path::BundlePath;
 use crate::base::compact::Order as _;
 use crate::base::escape::shell_word;
+use crate::base::folder::Folder;
 
-const NETWORK: &str = "kubernetes/network/";
 const SRIOV: &str = "sriovnetwork.openshift.io";
 const ATTACHMENT: &str = "NetworkAttachmentDefinition";
 
@@ -31,7 +32,7 @@ pub(in crate::compare) struct RailAgents {
 impl RailAgents {
     pub fn between(comparison: &Comparison, sides: [&Side; 2]) -> Self {
         let Comparison { before, after, changes, .. } = comparison;
-        if !changes.iter().any(|change| change.file.starts_with(NETWORK)) {
+        if !changes.iter().any(|change| change.path().is_in(Folder::Network)) {
             return Self::default();
         }
 
@@ -48,7 +49,7 @@ impl RailAgents {
 
 fn network_objects(side: &Side) -> Vec<Value> {
     let mut all = Objects::default();
-    for path in side.paths.iter().filter(|path| path.starts_with(NETWORK)) {
+    for path in side.paths.iter().filter(|path| BundlePath(path).is_in(Folder::Network)) {
         all.extend(read(path, &side.read(path).unwrap_or_default(), "").unwrap_or_default());
     }
     all.0.into_values().map(|object| object.value).collect()
@@ -72,7 +73,7 @@ fn occupied(change: &Change) -> Vec<[&str; 2]> {
         "LeaderWorkerSet" => vec![["Service", name], ["StatefulSet", name]],
         "JobSet" | "MPIJob" | "TrainJob" => vec![["Service", name]],
         // The attachment is in another namespace than its network.
-        _ if change.file.starts_with(NETWORK)
+        _ if change.path().is_in(Folder::Network)
             && (kind.ends_with("Network") || kind == ATTACHMENT) =>
         {
             vec![[ATTACHMENT, name.rsplit('/').next().unwrap_or(name)]]
@@ -83,7 +84,7 @@ fn occupied(change: &Change) -> Vec<[&str; 2]> {
 
 impl<'a> Rollout<'a> {
     /// The removed objects of a directory that are in the way of added objects.
-    pub(super) fn displaced(&self, directory: &str) -> Vec<&'a Change> {
+    pub(super) fn displaced(&self, folder: Folder) -> Vec<&'a Change> {
         let added = self
             .comparison
             .changes
@@ -92,20 +93,19 @@ impl<'a> Rollout<'a> {
         let needed = BTreeSet::from_iter(added.flat_map(occupied));
 
         select(self.changes(&[Stage::Removal]), |old| {
-            old.file.starts_with(directory)
-                && occupied(old).iter().any(|name| needed.contains(name))
+            old.path().is_in(folder) && occupied(old).iter().any(|name| needed.contains(name))
         })
     }
 
     /// The network objects that [`Self::release_rails`] deletes, in that order.
     pub(super) fn released_rails(&self) -> Vec<&'a Change> {
         let agents = &self.comparison.rail_agents;
-        let displaced = self.displaced(NETWORK);
+        let displaced = self.displaced(Folder::Network);
         let mut changes = select(self.changes(&[Stage::Removal]), |old| {
             let needs_operator = agents.leaving_groups.contains(&old.group)
                 || old.group == SRIOV && !agents.reset_hosts.is_empty()
                 || old.group != SRIOV && !agents.converted_hosts.is_empty();
-            old.file.starts_with(NETWORK) && needs_operator
+            old.path().is_in(Folder::Network) && needs_operator
                 || displaced.iter().any(|other| std::ptr::eq(*other, old))
         });
 
@@ -168,7 +168,7 @@ impl<'a> Rollout<'a> {
     /// Deletes the workloads' objects whose names are needed again, with their dependents.
     pub(super) fn free_names(&self) -> Vec<Action> {
         let mut actions = Vec::new();
-        for change in self.displaced("kubernetes/workloads/") {
+        for change in self.displaced(Folder::Workloads) {
             let Some(Action::Run(command)) = delete(change) else { continue };
             actions.extend(self.suspend_gitops());
             actions.push(Action::Note(format!(

@@ -6,8 +6,9 @@ use super::super::plan::Host;
 use super::super::{Change, Impact};
 use super::platforms::fields;
 use super::stages::Stage;
-use super::{Action, Rollout, Task, any_below, select};
+use super::{Action, Rollout, Task, any_in, select};
 use crate::base::escape::shell_word;
+use crate::base::folder::Folder;
 use crate::base::names::count_of;
 use crate::manifests::kinds;
 
@@ -71,7 +72,7 @@ impl Rollout<'_> {
         let updated_pools = Vec::from_iter(updated.iter().map(|host| &host.pool));
 
         let mut task = Task::new("Partition the GPUs", &changes);
-        if !hosts.is_empty() && any_below(&all, "kubernetes/gpu/") {
+        if !hosts.is_empty() && any_in(&all, Folder::Gpu) {
             task.actions.push(self.apply("kubernetes/gpu"));
         }
         self.in_batches(&mut task, &hosts, |hosts| {

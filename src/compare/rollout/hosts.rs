@@ -6,6 +6,7 @@ use super::super::plan::Host;
 use super::super::{Change, ChangeKind, Impact};
 use super::stages::{Stage, stops_pods};
 use super::{Action, HOSTS_PER_PLAY, Rollout, Task, names, select};
+use crate::base::bundle_path::Area;
 use crate::lower::provision::{self, Phase, Role, Step};
 
 /// The value of Ansible's `--limit`.
@@ -69,7 +70,7 @@ impl<'a> Rollout<'a> {
     /// The staying hosts that get a changed file.
     fn receivers(&self, change: &Change) -> Vec<&'a Host> {
         let own = change.object.as_deref().and_then(super::super::scope::host_of);
-        let pool = change.file.strip_prefix("hosts/").and_then(|rest| rest.split('/').next());
+        let pool = change.path().pool();
         let files = &self.comparison.install.files;
         let is_for_workers =
             files.iter().any(|file| file.source == change.file && file.is_for_workers());
@@ -120,7 +121,7 @@ impl<'a> Rollout<'a> {
             }
 
             // Talos decides by itself whether a change of the control plane needs a reboot.
-            let may_reboot = change.file.starts_with("control-plane/") && !self.has_playbooks();
+            let may_reboot = change.path().is_under(Area::ControlPlane) && !self.has_playbooks();
             if stops_pods(change) || may_reboot {
                 delivery.drained.extend(&hosts);
             }

@@ -6,8 +6,9 @@ use super::super::Impact;
 use super::super::plan::Host;
 use super::hosts::limit;
 use super::stages::Stage;
-use super::{Action, HOSTS_PER_PLAY, Rollout, Task, any_below, names, select};
+use super::{Action, HOSTS_PER_PLAY, Rollout, Task, any_in, names, select};
 use crate::base::compact::Order as _;
+use crate::base::folder::Folder;
 use crate::design::HostRole;
 
 pub(super) const LABEL: &str = "sh kubernetes/nodes/apply.sh";
@@ -210,7 +211,7 @@ impl<'a> Rollout<'a> {
         task.back = "add the hosts to the design again; they join as new hosts";
 
         let has_data = leaving.iter().any(|host| self.before.has_role(host, HostRole::Storage));
-        if has_data && any_below(&self.changes(&[Stage::Objects]), "kubernetes/storage/") {
+        if has_data && any_in(&self.changes(&[Stage::Objects]), Folder::Storage) {
             task.note("The remaining hosts must accept the data.");
             task.run(LABEL);
             task.actions.push(self.apply("kubernetes/storage"));

@@ -47,6 +47,7 @@ use super::impact::Impact;
 use super::plan::{Host, Plan};
 use super::{Change, Comparison};
 use crate::base::escape::shell_word;
+use crate::base::folder::Folder;
 use stages::Stage;
 
 /// One step of a rollout.
@@ -320,8 +321,8 @@ fn subject(change: &Change) -> String {
     change.object.as_ref().unwrap_or(&change.file).clone()
 }
 
-fn any_below(changes: &[&Change], directory: &str) -> bool {
-    changes.iter().any(|change| change.file.starts_with(directory))
+fn any_in(changes: &[&Change], folder: Folder) -> bool {
+    changes.iter().any(|change| change.path().is_in(folder))
 }
 
 /// Returns the steps that update a cluster from the old bundle to the new bundle.

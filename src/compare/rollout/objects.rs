@@ -7,19 +7,20 @@ use super::gpus::restarts_driver;
 use super::members::LABEL;
 use super::stages::Stage;
 use super::tenants::namespace_of;
-use super::{Action, Rollout, Task, any_below, batches, select, services, subject};
+use super::{Action, Rollout, Task, any_in, batches, select, services, subject};
+use crate::base::bundle_path::{Area, PLAN};
 use crate::base::compact::Order as _;
 use crate::base::escape::shell_word;
+use crate::base::folder::Folder;
 use crate::lower::kubernetes::admission::POLICY_FILE;
 use crate::manifests::kinds;
-use crate::objects::folder::Folder;
 
 const SAVE_DATA: &str = "copy the data that you want to keep, because it is deleted with:";
 
 /// The command that deletes an object. Custom kinds get their group, because `job` is ambiguous.
 pub(super) fn delete(change: &Change) -> Option<Action> {
     // A kustomization is only a file.
-    let name = old_name(change).filter(|_| !change.file.ends_with("/kustomization.yaml"))?;
+    let name = old_name(change).filter(|_| !change.path().is_kustomization())?;
     let (kind, name) = name.split_once(' ')?;
     let mut kind = kind.to_lowercase();
     if !crate::openapi::is_built_in(&change.group) {
@@ -50,11 +51,6 @@ fn save_data(changes: &[&Change]) -> Option<Action> {
     (!lost.is_empty()).then(|| Action::Do(SAVE_DATA.into(), lost).precondition())
 }
 
-/// The position of a change's directory in the order of installation.
-fn folder_position(change: &Change) -> Option<usize> {
-    Folder::ALL.iter().position(|folder| change.file.starts_with(&format!("kubernetes/{folder}/")))
-}
-
 /// Whether an operator restarts nodes as soon as the change is applied.
 fn is_sudden(change: &Change) -> bool {
     matches!(change.impact, Impact::Drain | Impact::Reboot)
@@ -72,7 +68,7 @@ impl<'a> Rollout<'a> {
         match self.comparison.controller {
             "none" => {
                 let has_ceph = directory == "kubernetes/storage" && self.after.ceph().is_some();
-                let options = crate::objects::folder::Folder::Storage.apply_options(has_ceph);
+                let options = crate::objects::owners::options_for_folder(Folder::Storage, has_ceph);
                 Action::Run(format!("kubectl apply {options} -k {directory}"))
             }
             name => Action::instruction(format!(
@@ -106,16 +102,14 @@ impl<'a> Rollout<'a> {
     fn with_changed_devices(&self) -> Vec<String> {
         let is_of_devices = |change: &Change| {
             change.impact >= Impact::Drain
-                || ["kubernetes/gpu/", "kubernetes/network/"]
-                    .iter()
-                    .any(|folder| change.file.starts_with(folder))
+                || matches!(change.path().folder(), Some(Folder::Gpu | Folder::Network))
         };
         let changes = select(
             self.changes(&[Stage::Hosts, Stage::Objects, Stage::Upgrade, Stage::Machine]),
             is_of_devices,
         );
         // The agents for RDMA have one configuration for all pools.
-        let changes_agents = any_below(&changes, "kubernetes/network/");
+        let changes_agents = any_in(&changes, Folder::Network);
         let mut changed = super::names(&self.touched(changes));
 
         let before = BTreeMap::from_iter(self.before.hosts.iter().map(|host| (&host.name, host)));
@@ -228,31 +222,35 @@ impl<'a> Rollout<'a> {
     }
 
     fn apply_infrastructure(&self, task: &mut Task, changes: &[&Change]) {
-        if any_below(changes, "control-plane/") {
+        if changes.iter().any(|change| change.path().is_under(Area::ControlPlane)) {
             task.run("kubectl apply --server-side -f control-plane/flowcontrol.yaml");
         }
 
         if self.has_gitops() {
-            if any_below(changes, "kubernetes/nodes/") {
+            if any_in(changes, Folder::Nodes) {
                 task.run(LABEL);
             }
             task.actions.extend(self.push_and_delete(deletions_to_recreate(changes)));
             return;
         }
         // Without a GitOps controller, a new chart version shows only as a change of its release.
-        if any_below(changes, "install/") || any_below(changes, "plan.json") {
+        if changes.iter().any(|change| change.path().is_under(Area::Install) || change.file == PLAN)
+        {
             task.run("sh install/install.sh --yes --no-workloads --no-wait");
             return;
         }
 
         for folder in Folder::ALL {
-            if !any_below(changes, &format!("kubernetes/{folder}/")) {
+            if !any_in(changes, folder) {
                 continue;
             }
             match folder {
                 Folder::Nodes => task.run(LABEL),
                 _ => {
-                    let options = folder.apply_options(self.after.ceph().is_some());
+                    let options = crate::objects::owners::options_for_folder(
+                        folder,
+                        self.after.ceph().is_some(),
+                    );
                     task.run(format!("kubectl apply {options} -k kubernetes/{folder}"));
                 }
             }
@@ -263,7 +261,7 @@ impl<'a> Rollout<'a> {
     pub(super) fn workloads(&self) -> Task {
         let changes = self.changes(&[Stage::Workloads]);
         let mut task = Task::new("Workloads", &changes);
-        task.changes.extend(self.displaced("kubernetes/workloads/").into_iter().map(subject));
+        task.changes.extend(self.displaced(Folder::Workloads).into_iter().map(subject));
         if !changes.is_empty() {
             task.actions.extend(self.announce_restarts().into_iter().map(Action::precondition));
         }
@@ -334,7 +332,7 @@ impl<'a> Rollout<'a> {
         changes.extend(select(self.changes(&[Stage::Objects, Stage::Workloads]), is_renamed));
         let deleted = [
             self.released_rails(),
-            self.displaced("kubernetes/workloads/"),
+            self.displaced(Folder::Workloads),
             self.replaced_autoscalers(),
             self.revoked_bindings(),
         ]
@@ -342,10 +340,10 @@ impl<'a> Rollout<'a> {
         changes.retain(|change| !deleted.iter().any(|other| std::ptr::eq(*other, *change)));
         // Pods go before their volumes, and namespaces go last.
         changes.order_by_key(|change| {
-            (std::cmp::Reverse(folder_position(change)), change.file == POLICY_FILE)
+            (std::cmp::Reverse(change.path().folder()), change.file == POLICY_FILE)
         });
         let (objects, releases): (Vec<&Change>, Vec<&Change>) =
-            changes.iter().partition(|change| folder_position(change).is_some());
+            changes.iter().partition(|change| change.path().folder().is_some());
 
         // A queue's namespace is deleted as one object, so its limits outlive its pods.
         let closed = self.closed_namespaces();
@@ -404,7 +402,7 @@ impl<'a> Rollout<'a> {
         }
 
         let names =
-            BTreeSet::from_iter(releases.iter().filter_map(|change| change.file.split('/').nth(1)));
+            BTreeSet::from_iter(releases.iter().filter_map(|change| change.path().release()));
         let text = "uninstall these add-ons if `helm list -A` shows them and the new bundle lacks \
             their directory in install/:";
         Action::Do(text.into(), names.into_iter().map(str::to_owned).collect())
@@ -436,7 +434,7 @@ fn kept_releases(removed: &[&Change]) -> Vec<String> {
 fn deletions_to_recreate(changes: &[&Change]) -> Vec<Action> {
     let is_recreated = |change: &&&Change| {
         change.impact == Impact::Recreate
-            && change.file.starts_with("kubernetes/")
+            && change.path().is_under(Area::Kubernetes)
             && !is_renamed(change)
     };
     changes.iter().filter(is_recreated).filter_map(|change| delete(change)).collect()

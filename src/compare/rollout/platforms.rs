@@ -9,6 +9,7 @@ use super::super::{Change, ChangeKind, Impact, analyzer};
 use super::objects::reasons;
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
+use crate::base::bundle_path::PLAN;
 use crate::base::compact::map_of;
 use crate::base::escape::shell_word;
 use crate::design::Line;
@@ -139,7 +140,7 @@ impl Rollout<'_> {
         // Without such changes, only moved addresses and local volumes can give the task work.
         if task.changes.is_empty() {
             task.impact = Impact::Rebuild;
-            let file = if stranded.is_empty() { "network/addresses.csv" } else { "plan.json" };
+            let file = if stranded.is_empty() { "network/addresses.csv" } else { PLAN };
             task.changes.push(file.into());
         }
         task

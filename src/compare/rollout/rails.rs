@@ -6,6 +6,7 @@ use super::super::plan::Host;
 use super::super::{Change, ChangeKind, Impact};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select, subject};
+use crate::base::folder::Folder;
 
 const POOLS: &str = "kubernetes/rails/ippools.yaml";
 
@@ -56,7 +57,7 @@ impl<'a> Rollout<'a> {
         );
 
         let networks = select(changes.to_vec(), |change| {
-            change.file.starts_with("kubernetes/network/")
+            change.path().is_in(Folder::Network)
                 && change.file.ends_with("-networks.yaml")
                 && change.impact == Impact::RollingRestart
         });

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use super::super::{ChangeKind, Comparison, Impact, Side};
 use super::{Action, Rollout, Task, losses};
+use crate::base::bundle_path::PLAN;
 use crate::base::escape::shell_word;
 
 /// The script for the changes that lead to the bundle `new`.
@@ -74,7 +75,7 @@ fn arguments(text: &str, items: &[String]) -> String {
 fn sample_files<'a>(rollout: &Rollout<'a>) -> Vec<&'a str> {
     let mut files = std::collections::BTreeSet::new();
     for (_, change) in &rollout.stages {
-        let is_large = change.file.ends_with(".csv") || change.file == "plan.json";
+        let is_large = change.file.ends_with(".csv") || change.file == PLAN;
         if change.what != ChangeKind::Removed && !is_large {
             files.insert(change.file.as_str());
         }

@@ -8,6 +8,7 @@ use super::objects::{is_renamed, old_name};
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
 use crate::base::escape::shell_word;
+use crate::base::folder::Folder;
 use crate::manifests::kinds;
 
 const GATEWAYS: &str = "kubernetes/gateways";
@@ -19,7 +20,7 @@ fn is_controller(change: &Change) -> bool {
 }
 
 fn is_server(change: &Change) -> bool {
-    is_controller(change) && change.file.starts_with("kubernetes/workloads/")
+    is_controller(change) && change.path().is_in(Folder::Workloads)
 }
 
 fn is_new(change: &Change) -> bool {
@@ -50,9 +51,7 @@ pub(super) fn await_pods(changes: &[&Change]) -> Vec<Action> {
 /// The changed servers that stop all old pods before a new pod is ready.
 pub(in crate::compare) fn interrupted_servers(changes: &[Change], new: &Side) -> Vec<String> {
     let mut servers = Vec::new();
-    let is_of_chart = |change: &Change| {
-        is_controller(change) && change.file.starts_with(crate::compare::charts::FOLDER)
-    };
+    let is_of_chart = |change: &Change| is_controller(change) && change.path().is_rendered();
     for change in changes
         .iter()
         .filter(|change| (is_server(change) || is_of_chart(change)) && !is_new(change))

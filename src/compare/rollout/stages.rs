@@ -1,6 +1,8 @@
 //! Decides which task applies a change.
 
-use super::super::{Change, ChangeKind, Impact, analyzer, is_derived};
+use super::super::{Change, ChangeKind, Impact, analyzer};
+use crate::base::bundle_path::{Area, PLAN};
+use crate::base::folder::Folder;
 use crate::compare::impact::hosts::NEW_BMC_ADDRESS;
 use crate::manifests::kinds;
 
@@ -39,25 +41,28 @@ impl Stage {
         if change.is_refused {
             return Some(Self::Manual);
         }
-        if change.file == "plan.json" {
+        if change.file == PLAN {
             return Self::of_setting(change);
         }
 
         let removes_object = change.what == ChangeKind::Removed && change.object.is_some();
-        Some(match change.file.split('/').collect::<Vec<_>>()[..] {
-            ["kubernetes" | "install", ..] if removes_object => Self::Removal,
+        let path = change.path();
+        Some(match path.area() {
+            Area::Kubernetes | Area::Install if removes_object => Self::Removal,
             _ if is_fixed_volume(change) => Self::Manual,
-            ["network", ..] => Self::Network,
+            Area::Network => Self::Network,
             // Unlike its neighbours, this file is applied with kubectl.
-            ["control-plane", "flowcontrol.yaml"] if !removes_object => Self::Objects,
-            ["control-plane" | "hosts", ..] if change.impact == Impact::Rebuild => Self::Manual,
-            ["control-plane", ..] => Self::Hosts,
-            ["hosts", _pool, _file, ..] => Self::Hosts,
-            ["cluster", ..] => Self::Platform,
-            ["install", ..] => Self::Operators,
-            ["kubernetes", "workloads", ..] => Self::Workloads,
-            ["kubernetes", ..] => Self::Objects,
-            _ => Self::Manual,
+            Area::ControlPlane if path.file_name() == "flowcontrol.yaml" && !removes_object => {
+                Self::Objects
+            }
+            Area::ControlPlane | Area::Hosts if change.impact == Impact::Rebuild => Self::Manual,
+            Area::ControlPlane => Self::Hosts,
+            Area::Hosts if path.pool().is_some() => Self::Hosts,
+            Area::Cluster => Self::Platform,
+            Area::Install => Self::Operators,
+            Area::Kubernetes if path.is_in(Folder::Workloads) => Self::Workloads,
+            Area::Kubernetes => Self::Objects,
+            Area::Hosts | Area::Other => Self::Manual,
         })
     }
 
@@ -108,13 +113,13 @@ fn is_fixed_volume(change: &Change) -> bool {
 fn needs_no_action(change: &Change) -> bool {
     let is_removed = change.what == ChangeKind::Removed;
     matches!(change.what, ChangeKind::Derived { .. })
-        || is_removed && change.file.ends_with("/kustomization.yaml")
+        || is_removed && change.path().is_kustomization()
         // The hosts of the two plans decide which Nodes leave.
         || is_removed && change.is(kinds::NODE)
         // No switch and no generated pod reads these files.
         || change.file.starts_with("network/nccl-topo-")
-        || is_removed && change.file.starts_with("kubernetes/nodes/")
-        || change.object.is_none() && is_derived(&change.file)
+        || is_removed && change.path().is_in(Folder::Nodes)
+        || change.object.is_none() && change.path().is_derived()
         || change.file.ends_with(".csv") && !lists_work(change)
 }
 

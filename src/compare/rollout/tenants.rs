@@ -7,6 +7,7 @@ use super::objects::delete;
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
 use crate::base::escape::shell_word;
+use crate::base::folder::Folder;
 use crate::lower::kubernetes::admission::POLICY_FILE;
 
 /// The name of a changed object of a kind, with its namespace if it has one.
@@ -23,8 +24,7 @@ impl<'a> Rollout<'a> {
     /// The RoleBindings of removed queues.
     pub(super) fn revoked_bindings(&self) -> Vec<&'a Change> {
         select(self.changes(&[Stage::Removal]), |change| {
-            change.file.starts_with("kubernetes/policy/")
-                && name_of(change, "RoleBinding").is_some()
+            change.path().is_in(Folder::Policy) && name_of(change, "RoleBinding").is_some()
         })
     }
 

@@ -9,6 +9,8 @@ use super::super::kinds::{InlinePatch, PatchSelector};
 use super::super::object::Document;
 use super::super::{Artifacts, patches, protect};
 use crate::Compilation;
+use crate::base::bundle_path::BundlePath;
+use crate::base::folder::Folder;
 use crate::manifests::kinds::group_of;
 use crate::manifests::tree::Tree;
 use crate::manifests::{Manifest, Object};
@@ -122,7 +124,7 @@ impl Contents {
     pub fn new(c: &Compilation, artifacts: &Artifacts) -> Self {
         let mut files: BTreeMap<String, Vec<Entry>> = BTreeMap::new();
         for (path, document) in artifacts.documents_under("kubernetes/") {
-            if !path.starts_with("kubernetes/nodes/") {
+            if !BundlePath(path).is_in(Folder::Nodes) {
                 files.entry(path.to_owned()).or_default().extend(generated(c, path, document));
             }
         }

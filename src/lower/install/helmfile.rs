@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::super::Artifacts;
-use super::super::folder::Folder;
 use super::super::object::Document;
 use super::order::serves;
 use super::{Order, patches, remote};
@@ -13,6 +12,7 @@ use crate::Compilation;
 use crate::addons::Chart;
 use crate::addons::Release;
 use crate::base::compact::IntoMap as _;
+use crate::base::folder::Folder;
 use crate::objects::owners::{self, Treatment};
 
 /// Writes `install/helmfile.yaml`.

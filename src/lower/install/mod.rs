@@ -15,7 +15,6 @@ pub(crate) mod units;
 
 use serde_json::{Value, json};
 
-use super::folder::Folder;
 use super::kinds::{InlinePatch, Kustomization, PatchSelector};
 use super::object::Document;
 use super::{Artifacts, Content, yaml};
@@ -23,6 +22,7 @@ use crate::Compilation;
 use crate::addons::Chart;
 use crate::addons::Release;
 use crate::addons::operators::{self, Wave};
+use crate::base::folder::Folder;
 use crate::design::{Defaults, Gitops};
 use order::Order;
 

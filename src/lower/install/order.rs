@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::super::folder::Folder;
 use super::super::object::Document;
 use super::super::{Artifacts, Content};
 use super::olm;
@@ -11,6 +10,7 @@ use crate::Compilation;
 use crate::addons::Release;
 use crate::addons::operators::{self, Wave};
 use crate::base::compact::IntoMap as _;
+use crate::base::folder::Folder;
 use crate::design::Scheduler;
 use crate::versions;
 
@@ -189,7 +189,8 @@ fn waits(c: &Compilation, artifacts: &Artifacts, folder: Folder) -> Waits {
     }
     let restarts =
         cluster.distribution.containerd_socket().is_some() && kinds.contains("ClusterPolicy");
-    let apply_options = folder.apply_options(kinds.contains("CephCluster"));
+    let apply_options =
+        crate::objects::owners::options_for_folder(folder, kinds.contains("CephCluster"));
     Waits { before, after: restarts.then_some(RESTART), apply_options }
 }
 

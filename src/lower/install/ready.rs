@@ -8,7 +8,9 @@ use serde_json::Value;
 use super::super::secrets::{self, Required, Use};
 use super::super::{Artifacts, Content};
 use crate::Compilation;
+use crate::base::bundle_path::BundlePath;
 use crate::base::escape::shell_word;
+use crate::base::folder::Folder;
 use crate::design::{Protocol, Route};
 
 /// The API group and kind of each object that the script waits for, and the function that reads
@@ -45,7 +47,7 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
         let Content::Documents(documents) = content else { continue };
         for object in documents.iter().map(|document| &document.value) {
             let Some(line) = object_line(object, &required) else { continue };
-            if path.starts_with("kubernetes/workloads/") {
+            if BundlePath(path).is_in(Folder::Workloads) {
                 namespaces.extend(object["metadata"]["namespace"].as_str());
                 workloads.push(line);
             } else {

@@ -3,7 +3,6 @@
 use std::fmt::Write as _;
 
 use super::super::acceptance;
-use super::super::folder::Folder;
 use super::super::kinds::strings;
 use super::super::{Artifacts, yaml};
 use super::contents::is_job;
@@ -12,6 +11,7 @@ use crate::Compilation;
 use crate::addons::operators::Wave;
 use crate::addons::{Chart, Release};
 use crate::base::escape::shell_word;
+use crate::base::folder::Folder;
 use crate::objects::owners;
 
 /// Commands that run in `install/` and are safe to repeat.

@@ -8,11 +8,11 @@
 use std::collections::BTreeMap;
 
 use super::super::Artifacts;
-use super::super::folder::Folder;
 use super::order::{Directory, Order, serves};
 use crate::Compilation;
 use crate::addons::Release;
 use crate::addons::operators::Wave;
+use crate::base::folder::Folder;
 use crate::base::names::shortened;
 use crate::design::WorkloadId;
 

@@ -26,12 +26,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::{Metadata, NamespaceResourceScope, Resource};
 use serde::Serialize;
 
-use super::folder::Folder;
 use super::kinds::{Kustomization, KustomizePatch, StringMap, non_empty, tolerations};
 use super::object::{Document, ObjectBuilder};
 use super::{Artifacts, FolderSettings};
 use crate::Compilation;
+use crate::base::bundle_path::{Area, BundlePath};
 use crate::base::compact::Order as _;
+use crate::base::folder::Folder;
 use crate::design::{ControlPlane, Design, Existing, Origin, Pool, PoolId, Workload};
 use crate::nodes::NodeTaint;
 
@@ -190,7 +191,8 @@ fn ancestors(path: &str) -> impl Iterator<Item = (&str, &str)> {
 
 /// Whether a file is applied to the API server. User manifests may keep a `.yml` extension.
 fn is_applied(path: &str) -> bool {
-    path.starts_with("kubernetes/") && (path.ends_with(".yaml") || path.ends_with(".yml"))
+    BundlePath(path).is_under(Area::Kubernetes)
+        && (path.ends_with(".yaml") || path.ends_with(".yml"))
 }
 
 fn kustomization(names: BTreeSet<String>, settings: FolderSettings) -> Kustomization {

@@ -2,6 +2,7 @@
 
 use super::super::Artifacts;
 use crate::Compilation;
+use crate::base::bundle_path::{Area, BundlePath};
 use crate::base::names::{count_of, grouped};
 use crate::base::{Dimension, Quantity};
 use crate::design::{Design, Fabric, FabricId, Network};
@@ -23,7 +24,10 @@ pub fn parts(artifacts: &Artifacts) -> Vec<&'static str> {
     PARTS
         .into_iter()
         .filter(|part| {
-            artifacts.files.keys().any(|path| path.starts_with("network/") && path.contains(part))
+            artifacts
+                .files
+                .keys()
+                .any(|path| BundlePath(path).is_under(Area::Network) && path.contains(part))
         })
         .collect()
 }

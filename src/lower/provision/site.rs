@@ -8,7 +8,9 @@ use serde_json::Value;
 
 use super::super::{Artifacts, Content};
 use crate::Compilation;
+use crate::base::bundle_path::{Area, BundlePath};
 use crate::base::compact::IntoMap as _;
+use crate::base::folder::Folder;
 use crate::base::k8s_quantity::quantity;
 use crate::design::{Design, Pool, PoolId, Storage, StorageId, Vip};
 use crate::lower::control_plane::address::VipFile;
@@ -114,7 +116,8 @@ fn documents<'a>(c: &'a Compilation, artifacts: &'a Artifacts) -> Vec<(String, &
     let values = releases.map(|r| (format!("install/{}/values.yaml", r.chart.name), &r.values));
     let mut out = Vec::from_iter(values);
     for (path, content) in &artifacts.files {
-        let is_applied = path.starts_with("kubernetes/") && !path.starts_with("kubernetes/nodes/");
+        let is_applied =
+            BundlePath(path).is_under(Area::Kubernetes) && !BundlePath(path).is_in(Folder::Nodes);
         if let (true, Content::Documents(documents)) = (is_applied, content) {
             out.extend(documents.iter().map(|document| (path.clone(), &document.value)));
         }

@@ -16,8 +16,8 @@ use super::{
     ignore_job_edits, object, releases, sync_options,
 };
 use crate::Compilation;
+use crate::base::folder::Folder;
 use crate::lower::Artifacts;
-use crate::lower::folder::Folder;
 use crate::lower::kinds::argocd::{ApplicationSpec, Kustomize, Source};
 use crate::lower::kinds::{InlinePatch, PatchSelector, non_empty};
 use crate::lower::object::Document;

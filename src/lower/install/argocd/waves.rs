@@ -12,7 +12,7 @@ use super::{APPLICATIONS, NOT_A_HOOK, SKIP_DRY_RUN, releases, sync_options};
 use crate::Compilation;
 use crate::addons::Release;
 use crate::addons::operators::Wave;
-use crate::lower::folder::Folder;
+use crate::base::folder::Folder;
 use crate::lower::kinds::{InlinePatch, Kustomization};
 use crate::lower::object::Document;
 use crate::lower::references::Reference;

@@ -11,7 +11,7 @@ use super::super::units::{Graph, Part, Unit};
 use super::{NAMESPACE, object};
 use crate::Compilation;
 use crate::addons::operators::Wave;
-use crate::lower::folder::Folder;
+use crate::base::folder::Folder;
 use crate::lower::kinds::flux::{Kustomization, KustomizationSpec, Name, Reference};
 use crate::lower::kinds::{InlinePatch, PatchSelector, non_empty};
 use crate::lower::object::{Document, ObjectBuilder};

@@ -17,13 +17,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use k8s_openapi::api::core::v1::Toleration;
 use serde_json::{Value, json};
 
-use super::super::folder::Folder;
 use super::super::kinds::network_operator::{
     DevicePlugin, Image, NicNodePolicy, NicNodePolicySpec,
 };
 use super::super::{Artifacts, object::Document};
 use super::Input;
 use crate::Compilation;
+use crate::base::folder::Folder;
 use crate::base::names::shortened;
 use crate::design::devices::layouts::{self, Selector};
 use crate::design::devices::{Chain, Ports};

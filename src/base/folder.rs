@@ -66,12 +66,3 @@ impl fmt::Display for Folder {
         f.pad(self.name())
     }
 }
-
-impl Folder {
-    /// The options of `kubectl apply`.
-    pub(crate) fn apply_options(self, has_ceph: bool) -> &'static str {
-        super::owners::apply_options(|kind| {
-            kind == "CephCluster" && self == Self::Storage && has_ceph
-        })
-    }
-}
