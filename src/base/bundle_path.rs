@@ -152,17 +152,23 @@ impl<'a> BundlePath<'a> {
     /// Whether the file is valid YAML. Helm templates and the user's host files need not be.
     pub fn has_documents(self) -> bool {
         let is_copied = self.is_local_chart() || self.is_users_host_file();
-        self.0.ends_with(".yaml") && !is_copied && !self.is_derived()
+        self.holds_objects() || self.0.ends_with(".yaml") && !is_copied && !self.is_derived()
     }
 
     /// Whether a comparison learns nothing from the file that other files do not say.
     pub fn is_derived(self) -> bool {
-        DERIVED.iter().any(|end| self.0.ends_with(end)) || self.is_for_people()
+        !self.has_users_name() && DERIVED.iter().any(|end| self.0.ends_with(end))
+            || self.is_for_people()
     }
 
     /// Whether only people read or run the file.
     pub fn is_for_people(self) -> bool {
-        [".md", ".svg"].iter().any(|end| self.0.ends_with(end))
-            || TOOLS.iter().any(|start| self.0.starts_with(start))
+        let is_document = [".md", ".svg"].iter().any(|end| self.0.ends_with(end));
+        is_document && !self.has_users_name() || TOOLS.iter().any(|start| self.0.starts_with(start))
+    }
+
+    /// Whether the user can have chosen the name, which then says nothing about the file.
+    fn has_users_name(self) -> bool {
+        self.holds_objects() || self.is_users_host_file()
     }
 }

@@ -11,17 +11,15 @@ pub fn retain(c: &mut Compilation, previous: &dyn Sources) -> bool {
     if unmounted.is_empty() {
         return false;
     }
-    let text = previous.read("kubernetes/storage/volumes.yaml").unwrap_or_default();
-    let objects: Vec<serde_json::Value> = text
-        .split("\n---\n")
-        .filter_map(|document| serde_saphyr::from_str(document).ok())
-        .collect();
+    let files = |path: &str| Ok(previous.read(path));
+    let objects = crate::manifests::bundled::read(&files, "kubernetes/storage/volumes.yaml")
+        .unwrap_or_default();
     let mut changed = false;
     for id in unmounted {
         let name = &c.design.volumes[id].name;
         let claims = objects
             .iter()
-            .map(|object| &object["metadata"])
+            .map(|object| &object.value["metadata"])
             .filter(|metadata| metadata["name"] == **name);
         let namespaces: Vec<String> = claims
             .filter_map(|metadata| metadata["namespace"].as_str())

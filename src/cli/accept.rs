@@ -105,8 +105,10 @@ impl Accepted {
 
     /// Marks the accepted losses, and records what still fails.
     pub fn settle(&mut self, comparison: &mut Comparison, allowed: &[Allowance]) {
-        let is_permitted =
-            |change: &Change| is_allowed(allowed, change.impact, [change.name(), &change.file]);
+        let is_permitted = |change: &Change| {
+            let mut names = [change.name()].into_iter().chain(change.alias.name.as_deref());
+            names.any(|name| is_allowed(allowed, change.impact, [name, &change.file]))
+        };
         let mut covered = BTreeSet::new();
         let mut namespaces = BTreeSet::new();
 
@@ -125,15 +127,27 @@ impl Accepted {
         }
 
         for (index, change) in comparison.changes.iter().enumerate() {
-            let namespace = change
-                .object
-                .as_deref()
-                .and_then(|name| Some(name.split_once(' ')?.1.split_once('/')?.0));
+            let namespace = change.deployed_id().and_then(|id| id.namespace.as_ref());
             let is_covered =
                 covered.contains(&index) || namespace.is_some_and(|name| namespaces.contains(name));
             if change.fails() && !is_covered && !is_permitted(change) {
                 let subject = format!("{}:{}", change.impact.as_str(), change.name());
+                self.update_lines(change, &subject);
                 self.require(&subject, Some(&change.extent));
+            }
+        }
+    }
+
+    /// Reads the lines that name a change as version 0.6 did.
+    fn update_lines(&mut self, change: &Change, subject: &str) {
+        let earlier =
+            change.alias.name.as_ref().map(|name| format!("{}:{name}", change.impact.as_str()));
+        for line in &mut self.lines {
+            if Some(&line.subject) == earlier.as_ref() {
+                line.subject = words(subject);
+            }
+            if line.extent.is_some() && line.extent == change.alias.extent {
+                line.extent = Some(change.extent.clone());
             }
         }
     }

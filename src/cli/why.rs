@@ -135,8 +135,12 @@ fn print_origin(
     field: &str,
 ) -> Result<(), String> {
     let mut object = document.value.clone();
-    let name = name_of(&object).unwrap_or_default();
-    crate::compare::hide(&name, &Default::default(), Some(&mut object), "secret");
+    crate::compare::hide(
+        kind_and_name(&document.value).0,
+        &Default::default(),
+        Some(&mut object),
+        "secret",
+    );
 
     let Some((pointer, value)) = get_field(&object, field) else {
         return Err(format!("{path} has no field `{field}`"));

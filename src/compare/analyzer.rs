@@ -12,30 +12,18 @@ use super::files::{self, Difference, File};
 use super::impact::manifest_releases::Paths;
 use super::impact::{self, Fact, UNKNOWN, When, gitops, overrides, versions};
 use super::machines;
-use super::objects::{self, Object, Objects, kind_of};
+use super::objects::{self, Document, Object, kind_of};
 use super::provenance::{Override, Provenance};
 use super::rail_policies;
-use super::{Change, ChangeKind, Impact, Plan, Side, Texts, Touched, charts, scope, tables};
+use super::{Alias, Change, ChangeKind, Impact, Plan, Side, Texts, Touched, charts, scope, tables};
 use crate::base::bundle_path::{Area, BundlePath, PLAN};
 use crate::base::folder::Folder;
 use crate::base::names::some_of;
+use crate::compare::subject::{Setting, Subject};
 use crate::design::distributions::K3S_CLASS;
 use crate::lower::provision::{InstallPlan, PATH};
-
-/// The `object` names of changes to the whole cluster. Their `file` is plan.json.
-pub(super) const VERSION: &str = "Cluster version";
-pub(super) const DISTRIBUTION: &str = "Cluster distribution";
-pub(super) const OS: &str = "Cluster os";
-pub(super) const GITOPS: &str = "Cluster gitops";
-pub(super) const LAYOUT: &str = "Cluster gitops layout";
-pub(super) const OLD_BUNDLE: &str = "Old bundle";
-
-/// The starts of the `object` names of other changes in plan.json.
-pub(super) const HOSTS_OF: &str = "Hosts of ";
-pub(super) const MACHINE: &str = "Machine ";
-pub(super) const ALLOCATION_OF: &str = "GPU allocation of pool ";
-pub(super) const RELEASE: &str = "Release ";
-pub(super) const DISKS_OF: &str = "Disks ";
+use crate::manifests::identity::ObjectId;
+use crate::manifests::kinds;
 
 /// The field that records an object's move to another Kustomization or Application.
 pub(super) const OWNER_FIELD: &str = "kustomization";
@@ -69,25 +57,30 @@ pub(super) fn changes(
     let [from, to] = [&before.cluster, &after.cluster];
     if !from.name.is_empty() && !to.name.is_empty() {
         let fact = versions::kubernetes(&from.kubernetes, &to.kubernetes, !new_os.is_empty());
-        analyzer.setting(VERSION, "kubernetes", [&from.kubernetes, &to.kubernetes], fact);
+        analyzer.setting(Setting::Version, "kubernetes", [&from.kubernetes, &to.kubernetes], fact);
         analyzer.setting(
-            DISTRIBUTION,
+            Setting::Distribution,
             "distribution",
             [&from.distribution, &to.distribution],
             versions::DISTRIBUTION,
         );
     }
     if !old_os.is_empty() && !new_os.is_empty() {
-        analyzer.setting(OS, "os", [&old_os, &new_os], versions::OS);
+        analyzer.setting(Setting::Os, "os", [&old_os, &new_os], versions::OS);
     }
     if controllers[0] != "none" {
-        analyzer.setting(GITOPS, "gitops", controllers, gitops::HAND_OVER);
+        analyzer.setting(Setting::Gitops, "gitops", controllers, gitops::HAND_OVER);
     }
     if controllers[0] == controllers[1] {
         analyzer.layout();
     }
     for (subject, hosts, fact) in super::holders::losses(old, [before, after]) {
-        analyzer.setting(&format!("{HOSTS_OF}{subject}"), "hosts", [&hosts.join(", "), ""], fact);
+        analyzer.setting(
+            Setting::Holders(subject.to_string()),
+            "hosts",
+            [&hosts.join(", "), ""],
+            fact,
+        );
     }
     let with_new_disks = analyzer.disks();
     analyzer.allocators();
@@ -95,12 +88,13 @@ pub(super) fn changes(
     for super::releases::Risk { release, field, values: [old, new], fact } in
         super::releases::risks(old, new)
     {
-        analyzer.setting(&format!("{RELEASE}{release}"), field, [&old, &new], fact);
+        analyzer.setting(Setting::Release(release), field, [&old, &new], fact);
     }
     analyzer.files(files::compare(old, new, texts)?);
 
     // A new cluster has nothing that could be disturbed. A bundle with an emptied index is not new.
-    let is_damaged = analyzer.changes.iter().any(|change| change.name() == OLD_BUNDLE);
+    let is_damaged =
+        analyzer.changes.iter().any(|change| change.setting() == Some(&Setting::OldBundle));
     let is_new = old.paths.is_empty() && !is_damaged;
     let mut unchanged = files_of_renamed_pools(old, new, [before, after]);
     unchanged.extend(files_of_moved_mount(old, new));
@@ -108,7 +102,7 @@ pub(super) fn changes(
         if is_new || unchanged.contains(&change.file) {
             (change.impact, change.why, change.source, change.touches) =
                 (Impact::None, None, None, Default::default());
-            change.is_unchecked = false;
+            (change.is_unchecked, change.fact) = (false, None);
         }
     }
     analyzer.pool_moves();
@@ -138,11 +132,13 @@ struct ImpactAnalyzer<'a> {
 
 /// A changed object or file and its origin.
 #[derive(Default)]
-struct Subject<'a> {
+struct Changed<'a> {
     file: &'a str,
-    /// The object name. `None` for a text file.
-    object: Option<&'a str>,
-    group: &'a str,
+    subject: Subject,
+    /// The name for reports. `None` for a text file.
+    name: Option<String>,
+    former_id: Option<ObjectId>,
+    alias: Alias,
     /// The source declaration and line.
     origin: Option<(&'a str, Option<&'a str>)>,
     /// The devices mentioned in the changed lines.
@@ -150,13 +146,27 @@ struct Subject<'a> {
     has_user_values: bool,
 }
 
-impl<'a> Subject<'a> {
-    /// Describes an object, using the source line of the field at `pointer`.
-    fn object(name: &'a str, object: &'a Object, map: &'a Provenance, pointer: &str) -> Self {
-        let origin = map.lookup(&object.file, object.index, pointer);
-        let api = object.value["apiVersion"].as_str().unwrap_or_default();
-        let group = api.split_once('/').unwrap_or_default().0;
-        Self { file: &object.file, object: Some(name), group, origin, ..Self::default() }
+impl<'a> Changed<'a> {
+    /// Describes a document, using the source line of the field at `pointer`.
+    fn document(name: &str, document: &'a Document, map: &'a Provenance, pointer: &str) -> Self {
+        let Object { file, index, .. } = &document.object;
+        Self {
+            file,
+            subject: document.subject.clone(),
+            name: Some(name.into()),
+            alias: Alias { name: document.written_name.clone(), ..Alias::default() },
+            origin: map.lookup(file, *index, pointer),
+            ..Self::default()
+        }
+    }
+
+    fn setting(setting: Setting) -> Self {
+        Self {
+            file: PLAN,
+            name: Some(setting.to_string()),
+            subject: Subject::Setting(setting),
+            ..Self::default()
+        }
     }
 }
 
@@ -166,7 +176,7 @@ impl ImpactAnalyzer<'_> {
     fn files(&mut self, files: Vec<File>) {
         self.damaged_files(&files);
 
-        let (mut old_objects, mut new_objects) = (Objects::default(), Objects::default());
+        let (mut old_objects, mut new_objects) = (Vec::new(), Vec::new());
         for File { path, difference, .. } in files {
             match difference {
                 Difference::None => {}
@@ -177,7 +187,7 @@ impl ImpactAnalyzer<'_> {
                 Difference::Text(kind) => self.text(path, kind),
             }
         }
-        self.objects(&old_objects, &new_objects);
+        self.objects([old_objects, new_objects]);
     }
 
     /// A missing or altered file can hide any loss, because it is unknown what the file provided.
@@ -188,24 +198,26 @@ impl ImpactAnalyzer<'_> {
         for (field, mut paths) in [("missing", missing), ("altered", self.old.texts.altered())] {
             paths.retain(|path| !BundlePath(path).is_for_people());
             if !paths.is_empty() {
-                self.setting(OLD_BUNDLE, field, ["", &some_of(&paths)], impact::INCOMPLETE);
+                self.setting(Setting::OldBundle, field, ["", &some_of(&paths)], impact::INCOMPLETE);
             }
         }
     }
 
-    fn objects(&mut self, old_objects: &Objects, new_objects: &Objects) {
-        let removed = old_objects.without(new_objects);
-        let renamed = objects::renames(&removed, &new_objects.without(old_objects));
-        for (name, object) in removed {
-            if !renamed.values().any(|before| before == name) {
-                self.removed(name, object);
+    fn objects(&mut self, documents: [Vec<Document>; 2]) {
+        let [old, new] = objects::by_name(documents);
+        let renamed =
+            objects::renames(&objects::unmatched(&old, &new), &objects::unmatched(&new, &old));
+        for (name, document) in &old {
+            if !new.contains_key(name) && !renamed.values().any(|before| before == name) {
+                self.removed(name, document);
             }
         }
-        for (name, object) in &new_objects.0 {
+
+        for (name, document) in &new {
             let before = renamed.get(name);
-            match old_objects.0.get(before.unwrap_or(name)) {
-                Some(old) => self.changed(name, before, old, object),
-                None => self.added(name, object),
+            match old.get(before.unwrap_or(name)) {
+                Some(old) => self.changed(name, before, [old, document]),
+                None => self.added(name, document),
             }
         }
     }
@@ -216,8 +228,12 @@ impl ImpactAnalyzer<'_> {
         for Reboot { pools, host, path, fact } in
             reboots([self.old, self.new], [self.before, self.after])
         {
-            let name = format!("{path} of {host}");
-            let subject = Subject { file: &path, object: Some(&name), ..Subject::default() };
+            let subject = Changed {
+                file: &path,
+                subject: Subject::Document { kind: String::new(), host: Some(host.to_string()) },
+                name: Some(format!("{path} of {host}")),
+                ..Changed::default()
+            };
 
             let [old, new] = pools.map(|pool| Some(pool.into()));
             let fields = vec![Field { path: Path(vec![Step::Key("pool".into())]), old, new }];
@@ -229,9 +245,9 @@ impl ImpactAnalyzer<'_> {
         for (pool, hosts) in super::allocators::switched(self.before, self.after) {
             let old = super::allocators::of(self.before, hosts[0]);
             let new = if old == "dra" { "device_plugin" } else { "dra" };
-            let name = format!("{ALLOCATION_OF}{pool}");
+            let setting = Setting::Allocation(pool.to_string());
             let fact = impact::objects::NEW_ALLOCATOR;
-            self.declared_setting(&format!("pool.{pool}"), &name, "allocation", [old, new], fact);
+            self.declared_setting(&format!("pool.{pool}"), setting, "allocation", [old, new], fact);
         }
     }
 
@@ -240,10 +256,11 @@ impl ImpactAnalyzer<'_> {
         let after = self.after;
         let mut hosts = BTreeSet::new();
         for change in disks::changes([self.old, self.new], [self.before, after]) {
-            let name = format!("{DISKS_OF}{} on {}", change.storage, some_of(&change.hosts));
+            let setting =
+                Setting::Disks(format!("{} on {}", change.storage, some_of(&change.hosts)));
             let [old, new] = [&change.old, &change.new].map(ToString::to_string);
             let storage = format!("storage.{}", change.storage);
-            self.declared_setting(&storage, &name, "disks", [&old, &new], change.fact());
+            self.declared_setting(&storage, setting, "disks", [&old, &new], change.fact());
             hosts.extend(change.hosts);
         }
 
@@ -251,10 +268,10 @@ impl ImpactAnalyzer<'_> {
         for disks::CrushMove { host, locations: [old, new] } in
             disks::crush_moves(self.before, after)
         {
-            let name = format!("{DISKS_OF}{}", host.name);
+            let setting = Setting::Disks(host.name.clone());
             self.declared_setting(
                 &format!("storage.{}", ceph.name),
-                &name,
+                setting,
                 "location",
                 [&old, &new],
                 impact::storage::CRUSH_MOVE,
@@ -266,13 +283,13 @@ impl ImpactAnalyzer<'_> {
     fn declared_setting(
         &mut self,
         declaration: &str,
-        name: &str,
+        setting: Setting,
         field: &str,
         [old, new]: [&str; 2],
         fact: &'static Fact,
     ) {
         let origin = Some((declaration, None));
-        let subject = Subject { file: PLAN, object: Some(name), origin, ..Subject::default() };
+        let subject = Changed { origin, ..Changed::setting(setting) };
 
         let path = Path(vec![Step::Key(field.into())]);
         let fields = vec![Field { path, old: Some(old.into()), new: Some(new.into()) }];
@@ -280,7 +297,13 @@ impl ImpactAnalyzer<'_> {
     }
 
     /// Reports a changed value that belongs to no single field of a file.
-    fn setting(&mut self, name: &str, field: &str, [old, new]: [&str; 2], fact: &'static Fact) {
+    fn setting(
+        &mut self,
+        setting: Setting,
+        field: &str,
+        [old, new]: [&str; 2],
+        fact: &'static Fact,
+    ) {
         if old == new {
             return;
         }
@@ -289,7 +312,7 @@ impl ImpactAnalyzer<'_> {
             old: Some(old.into()),
             new: Some(new.into()),
         };
-        let subject = Subject { file: PLAN, object: Some(name), ..Subject::default() };
+        let subject = Changed::setting(setting);
         self.add(
             subject,
             ChangeKind::Fields { renamed_from: None, fields: vec![field] },
@@ -305,11 +328,13 @@ impl ImpactAnalyzer<'_> {
             _ => return,
         };
         let layouts = self.has_units.map(|has_units| if has_units { "units" } else { "sequence" });
-        self.setting(LAYOUT, "layout", layouts, fact);
+        self.setting(Setting::Layout, "layout", layouts, fact);
     }
 
     /// Reports an object that one Kustomization or Application hands to another.
-    fn new_owner(&mut self, name: &str, [old, new]: [&Object; 2]) {
+    fn new_owner(&mut self, documents: [&Document; 2]) {
+        let Some(id) = documents[1].subject.id() else { return };
+        let [old, new] = documents.map(|document| &document.object);
         let has_units = self.has_units == [true; 2];
         let has_owners = has_units || self.controllers[0] == "flux";
         if !has_owners
@@ -322,7 +347,11 @@ impl ImpactAnalyzer<'_> {
         let [from, to] = [old, new].map(|object| gitops::owner(&object.file, has_units));
         let removal = fact_of(old, When::Removed);
         let fact = if removal.impact == Impact::DataLoss { removal } else { gitops::MOVED };
-        self.setting(&format!("{name} (moved)"), OWNER_FIELD, [&from, &to], fact);
+        self.setting(Setting::Owner(id.clone()), OWNER_FIELD, [&from, &to], fact);
+        if let Some(change) = self.changes.last_mut().filter(|_| from != to) {
+            change.alias.name =
+                documents[1].written_name.as_ref().map(|name| format!("{name} (moved)"));
+        }
     }
 
     /// The fields that differ. For Argo CD, a bundle writes some of the API server's defaults.
@@ -356,31 +385,33 @@ impl ImpactAnalyzer<'_> {
                 _ => impact::hosts::NEW_HARDWARE,
             };
 
-            let name = format!("{MACHINE}{}", pair.old.name);
-            let subject = Subject { file: PLAN, object: Some(&name), ..Subject::default() };
+            let subject = Changed::setting(Setting::Machine(pair.old.name.clone()));
             self.add(subject, ChangeKind::Fields { renamed_from: None, fields }, Some(fact));
         }
         Ok(())
     }
 
-    fn removed(&mut self, name: &str, object: &Object) {
+    fn removed(&mut self, name: &str, document: &Document) {
+        let object = &document.object;
         let fact = match gitops::release(&object.file, &object.value) {
             Some((release, _)) if gitops::installs(self.new, release) => None,
             _ => Some(fact_of(object, When::Removed))
-                .filter(|_| self.is_in_use(name) || is_of_addon(object)),
+                .filter(|_| self.is_in_use(&document.subject) || is_of_addon(object)),
         };
-        self.add(Subject::object(name, object, &self.maps[0], ""), ChangeKind::Removed, fact);
+        self.add(Changed::document(name, document, &self.maps[0], ""), ChangeKind::Removed, fact);
     }
 
     /// Returns false for a namespace without volumes, queues or manifests, which holds no data.
-    fn is_in_use(&self, name: &str) -> bool {
-        name.strip_prefix("Namespace ").is_none_or(|namespace| self.before.may_have_data(namespace))
+    fn is_in_use(&self, subject: &Subject) -> bool {
+        let namespace = subject.id().and_then(|id| id.name_if(kinds::NAMESPACE));
+        namespace.is_none_or(|namespace| self.before.may_have_data(namespace))
     }
 
-    fn added(&mut self, name: &str, object: &Object) {
-        let subject = Subject {
+    fn added(&mut self, name: &str, document: &Document) {
+        let object = &document.object;
+        let subject = Changed {
             has_user_values: Paths::of(&object.file, &object.value).is_some(),
-            ..Subject::object(name, object, &self.maps[1], "")
+            ..Changed::document(name, document, &self.maps[1], "")
         };
         let kind = ChangeKind::Added { value: object.value.clone() };
 
@@ -397,17 +428,19 @@ impl ImpactAnalyzer<'_> {
     }
 
     /// Analyzes an object that is in both bundles. `before` is its old name if it was renamed.
-    fn changed(&mut self, name: &str, before: Option<&String>, old: &Object, new: &Object) {
+    fn changed(&mut self, name: &str, before: Option<&String>, documents: [&Document; 2]) {
+        let [old, new] = documents.map(|document| &document.object);
+
         // A renamed object is deleted in any case.
         if before.is_none() {
-            self.new_owner(name, [old, new]);
+            self.new_owner(documents);
         }
 
         let fields = self.changed_fields([old, new]);
         if fields.is_empty() && before.is_none() {
             return;
         }
-        let (mut fact, field) = self.worst_of_object(name, [old, new], &fields).unzip();
+        let (mut fact, field) = self.worst_of_object([old, new], &fields).unzip();
         if self.controllers[1] != "none" && before.is_none() {
             fact = fact.map(|fact| gitops::of_edit([&old.value, &new.value], fact));
         }
@@ -419,11 +452,16 @@ impl ImpactAnalyzer<'_> {
         };
         let devices = devices.iter().map(String::as_str).collect();
         let has_user_values = self.has_user_values([old, new], &fields);
-        let subject = Subject {
+        let mut subject = Changed {
             devices,
             has_user_values,
-            ..Subject::object(name, new, &self.maps[1], &pointer)
+            ..Changed::document(name, documents[1], &self.maps[1], &pointer)
         };
+        if before.is_some() {
+            subject.former_id = documents[0].subject.id().cloned();
+            subject.alias.renamed_from.clone_from(&documents[0].written_name);
+        }
+
         // A rename deletes the old object.
         let removed = before.map(|_| fact_of(old, When::Removed));
         let fact = if before.is_some() && holds_files(new) { removed } else { fact };
@@ -453,10 +491,8 @@ impl ImpactAnalyzer<'_> {
     /// Whether a PVC is bound statically, or has a StorageClass that is known not to expand it.
     fn has_fixed_size(&self, claim: &Value) -> bool {
         let Some(name) = claim["spec"]["storageClassName"].as_str() else { return false };
-        let (path, mut all) = ("kubernetes/storage/storageclasses.yaml", Objects::default());
-        let text = self.new.read(path).unwrap_or_default();
-        all.extend(objects::read(path, &text, "").unwrap_or_default());
-        match all.0.get(&format!("StorageClass {name}")) {
+        let classes = self.new.objects("kubernetes/storage/storageclasses.yaml");
+        match classes.iter().find(|class| class.name() == name) {
             Some(class) => class.value["allowVolumeExpansion"] != true,
             None => name.is_empty() || name == K3S_CLASS,
         }
@@ -466,7 +502,6 @@ impl ImpactAnalyzer<'_> {
     /// rule covers what a patch or a chart value sets.
     fn worst_of_object<'f>(
         &self,
-        name: &str,
         sides: [&Object; 2],
         fields: &'f [Field],
     ) -> Option<(&'static Fact, &'f Field)> {
@@ -475,7 +510,7 @@ impl ImpactAnalyzer<'_> {
         let rank = |fact: &Fact| (fact.impact, impact::creation::is_refusal(fact));
 
         let mut worst = None;
-        for field in fields.iter().filter(|field| self.is_relevant(name, sides, field)) {
+        for field in fields.iter().filter(|field| self.is_relevant(sides, field)) {
             let fact = match release.and_then(|paths| paths.judge(field)) {
                 Some(fact) => fact,
                 None => {
@@ -516,13 +551,22 @@ impl ImpactAnalyzer<'_> {
     }
 
     /// Whether a changed field can affect the cluster.
-    fn is_relevant(&self, name: &str, sides: [&Object; 2], field: &Field) -> bool {
+    fn is_relevant(&self, sides: [&Object; 2], field: &Field) -> bool {
         if field.path.starts_with("spec.nodeSelector") && self.selects_same_hosts(sides) {
             return false;
         }
 
-        !self.still_fits(name, field)
-            && !self.names_default_class(name, field)
+        // The objects of a workload already show what its kustomization does to them.
+        let path = BundlePath(&sides[1].file);
+        if path.is_kustomization()
+            && path.workload().is_some()
+            && !field.path.starts_with("resources")
+        {
+            return false;
+        }
+
+        !self.still_fits(&sides[1].value, field)
+            && !self.names_default_class(&sides[1].value, field)
             && !is_inert(field)
             && !is_unused_driver_setting(sides, field)
             && !gitops::is_delivery_setting(&sides[1].file, field)
@@ -534,8 +578,8 @@ impl ImpactAnalyzer<'_> {
     }
 
     /// Whether a PVC starts to name the class that the API server has already given to it.
-    fn names_default_class(&self, object: &str, field: &Field) -> bool {
-        if !object.starts_with("PersistentVolumeClaim ")
+    fn names_default_class(&self, object: &Value, field: &Field) -> bool {
+        if kind_of(object) != "PersistentVolumeClaim"
             || !field.path.starts_with("spec.storageClassName")
             || field.old.is_some()
         {
@@ -546,11 +590,13 @@ impl ImpactAnalyzer<'_> {
     }
 
     /// Returns whether a changed quota still covers the queue's running workloads.
-    fn still_fits(&self, object: &str, field: &Field) -> bool {
+    fn still_fits(&self, object: &Value, field: &Field) -> bool {
         let [.., Step::Element(_, resource, _), Step::Key(key)] = &field.path.0[..] else {
             return false;
         };
-        let Some(queue) = object.strip_prefix("ClusterQueue ").filter(|_| key == "nominalQuota")
+        let Some(queue) = object["metadata"]["name"]
+            .as_str()
+            .filter(|_| kind_of(object) == "ClusterQueue" && key == "nominalQuota")
         else {
             return false;
         };
@@ -600,21 +646,22 @@ impl ImpactAnalyzer<'_> {
             tables::Table::of(path).map(|_| changed_devices(&kind, self.scope)).or_else(ports);
         let fact = fact.filter(|_| devices.as_ref().is_none_or(|devices| !devices.is_empty()));
         let devices = devices.iter().flatten().map(String::as_str).collect();
-        self.add(Subject { file: path, devices, ..Subject::default() }, kind, fact);
+        self.add(Changed { file: path, devices, ..Changed::default() }, kind, fact);
     }
 
-    fn add(&mut self, subject: Subject, kind: ChangeKind, fact: Option<&'static Fact>) {
-        let is_unchecked = is_unchecked(&subject, &kind, fact);
-        let Subject { file, object, group, origin, devices, has_user_values } = subject;
+    fn add(&mut self, changed: Changed, kind: ChangeKind, fact: Option<&'static Fact>) {
+        let is_unchecked = is_unchecked(&changed, &kind, fact);
+        let Changed { file, subject, name, former_id, alias, origin, devices, has_user_values } =
+            changed;
         let (declaration, line) = origin.unzip();
         let impact = fact.map_or(Impact::None, |fact| fact.impact);
-        let (source, name) = (declaration.unwrap_or(""), object.unwrap_or(""));
-        let touches = self.scope.affected_by(impact, source, file, name, &devices);
+        let touches =
+            self.scope.affected_by(impact, declaration.unwrap_or(""), file, &subject, &devices);
         let impact = effective_impact(impact, file, &kind, &touches);
         let reason = fact.filter(|fact| fact.impact == impact);
         self.changes.push(Change {
             file: file.to_owned(),
-            object: object.map(str::to_owned),
+            object: name,
             declaration: declaration.map(str::to_owned),
             line: line.flatten().map(str::to_owned),
             impact,
@@ -622,7 +669,10 @@ impl ImpactAnalyzer<'_> {
             why: reason.map(|fact| fact.why),
             source: reason.map(|fact| fact.source),
             touches,
-            group: group.to_owned(),
+            subject,
+            former_id,
+            alias,
+            fact: reason,
             extent: String::new(),
             is_refused: fact.is_some_and(impact::creation::is_refusal),
             is_unchecked: is_unchecked && impact == Impact::Unknown,
@@ -900,17 +950,15 @@ fn is_of_addon(object: &Object) -> bool {
 
 /// Without a rule, a change is only "not checked". It still fails if it can destroy what no fact
 /// describes: cloud resources, the objects of a chart, or whatever an operator keeps for an object.
-fn is_unchecked(subject: &Subject, kind: &ChangeKind, fact: Option<&Fact>) -> bool {
-    let has_no_rule =
-        fact.is_some_and(|fact| [UNKNOWN.why, overrides::PATCHED.why].contains(&fact.why));
-    let is_users =
-        BundlePath(subject.file).is_in(Folder::Workloads) || BundlePath(subject.file).is_rendered();
-    let is_custom =
-        !crate::openapi::is_built_in(subject.group) || subject.group == "apiextensions.k8s.io";
+fn is_unchecked(changed: &Changed, kind: &ChangeKind, fact: Option<&Fact>) -> bool {
+    let (path, group) = (BundlePath(changed.file), changed.subject.id().map_or("", |id| &id.group));
+
+    let has_no_rule = fact.is_some_and(|fact| fact.is(UNKNOWN) || fact.is(overrides::PATCHED));
+    let is_users = path.is_in(Folder::Workloads) || path.is_rendered();
+    let is_custom = !crate::openapi::is_built_in(group) || group == "apiextensions.k8s.io";
     let is_removed =
         matches!(kind, ChangeKind::Removed | ChangeKind::Fields { renamed_from: Some(_), .. });
-    let can_destroy = BundlePath(subject.file).is_under(Area::Cluster)
-        || BundlePath(subject.file).is_under(Area::Install)
+    let can_destroy = matches!(path.area(), Area::Cluster | Area::Install)
         || (is_users && is_custom && is_removed);
 
     has_no_rule && !can_destroy
@@ -923,14 +971,15 @@ fn release_of(change: &Change) -> Option<&str> {
         Area::Install if path.is_local_chart() || path.file_name() == "values.yaml" => {
             path.release()
         }
-        Area::Install => change.object.as_deref()?.rsplit('/').next(),
-        _ => change.object.as_deref()?.strip_prefix(RELEASE),
+        Area::Install => Some(&change.id()?.name),
+        _ if let Some(Setting::Release(name)) = change.setting() => Some(name),
+        _ => None,
     }
 }
 
 /// The objects of a rendered release replace the guesses about its values, and get their line.
 fn defer_to_rendered(changes: &mut [Change], new: &Side) {
-    let guesses = [UNKNOWN, overrides::CHART_VALUE, overrides::TUNED].map(|fact| Some(fact.why));
+    let guesses = [UNKNOWN, overrides::CHART_VALUE, overrides::TUNED];
     let mut lines = std::collections::BTreeMap::new();
     for change in changes.iter_mut() {
         let Some(file) =
@@ -939,7 +988,7 @@ fn defer_to_rendered(changes: &mut [Change], new: &Side) {
             continue;
         };
         lines.extend(change.line.clone().map(|line| (file, line)));
-        if guesses.contains(&change.why) {
+        if guesses.iter().any(|guess| change.follows(guess)) {
             (change.impact, change.why) =
                 (Impact::None, Some("the rendered objects are compared instead"));
         }

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::Side;
 use super::releases::{Release, releases};
-use super::{Side, provides};
 use crate::base::Sources;
 use crate::base::bundle_path::RENDERED;
+use crate::manifests::bundled;
 
 /// Runs `helm template` for a release of a bundle.
 pub(crate) type Render<'a> = &'a dyn Fn(&Side, &str, &Release) -> Result<String, String>;
@@ -86,17 +87,16 @@ pub(crate) fn rendered<'a>(
 
 /// Renders twice, to find the values that the chart generates at random.
 fn objects(render: Render, side: &Side, name: &str, release: &Release) -> Result<String, String> {
-    let run = || provides::parse(name, Some(&render(side, name, release)?));
+    let run = || bundled::parse(name, &render(side, name, release)?);
     let (first, second) = (run()?, run()?);
 
     let mut documents = BTreeSet::new();
     for own in first.iter().filter(|object| !object.name().is_empty()) {
         // Some charts vary the order of their objects, and a few also vary a name.
-        let same = second.iter().find(|other| other.title() == own.title());
+        let same = second.iter().find(|other| other.id() == own.id());
         let twin = same.or_else(|| {
             second.iter().find(|other| {
-                other.kind() == own.kind()
-                    && first.iter().all(|known| known.title() != other.title())
+                other.kind() == own.kind() && first.iter().all(|known| known.id() != other.id())
             })
         });
 
@@ -104,7 +104,7 @@ fn objects(render: Render, side: &Side, name: &str, release: &Release) -> Result
         if let Some(twin) = twin {
             mask_random(&mut object, &twin.value);
         }
-        provides::set_namespace(&mut object, &release.namespace);
+        bundled::set_default_namespace(&mut object, &release.namespace);
         documents.insert(crate::objects::yaml::text(&object));
     }
     Ok(Vec::from_iter(documents).join("---\n"))

@@ -45,7 +45,12 @@ pub(super) fn compare<'a>(
         let before = before?;
         let is_missing = before.is_none() && old.paths.contains(path);
 
-        let mut difference = difference(path, before, after?)?;
+        let place = BundlePath(path);
+        let mut difference = if place.workload().is_some() && place.holds_objects() {
+            applied_objects(path, old, new)?
+        } else {
+            difference(path, before, after?)?
+        };
         if texts == Texts::Omit {
             difference.omit_text();
         }
@@ -102,6 +107,18 @@ fn difference(path: &str, old: Option<String>, new: Option<String>) -> Result<Di
         }
         (Some(old), Some(text)) => lines(path, &old, text),
     }))
+}
+
+/// A workload's file can be the user's, in any spelling, and a kustomization can change it.
+fn applied_objects(path: &str, old: &Side, new: &Side) -> Result<Difference, String> {
+    let (old, new) = (old.source(path)?, new.source(path)?);
+    if old == new {
+        return Ok(Difference::None);
+    }
+
+    let [old, new] = [old.objects()?, new.objects()?]
+        .map(|all| all.into_iter().map(Document::applied).collect());
+    Ok(Difference::Documents { old, new })
 }
 
 fn documents(path: &str, old: &str, new: &str) -> Result<Difference, String> {

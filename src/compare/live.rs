@@ -11,9 +11,11 @@ pub use super::drift::Drift;
 use super::drift::is_managed_by_aic;
 use super::fields::{Field, KEYS, Path, Step, name};
 use super::impact::{self, Impact};
-use super::objects::{self, Object, Objects, kind_of, name_of};
-use crate::base::bundle_path::{Area, BundlePath};
+use super::objects::kind_of;
+use crate::base::bundle_path::BundlePath;
 use crate::base::compact::{IntoMap as _, Order as _};
+use crate::manifests::bundled::Object;
+use crate::manifests::identity::ObjectId;
 use crate::manifests::pods::quantity;
 
 const APPLY: &str = "apply the bundle again";
@@ -49,31 +51,39 @@ pub(crate) fn compare_with_coverage(
     dump: &str,
 ) -> Result<(Vec<Drift>, String), String> {
     let objects = &objects_of_dump(dump)?[..];
-    let live = by_name(objects);
+    let live = by_identity(objects);
     let kinds: BTreeSet<&str> = objects.iter().map(kind_of).collect();
     let desired = objects_of_bundle(design)?;
-    let mut out = Vec::new();
-    for (name, object) in desired.0.iter().filter(|(_, object)| dump_would_have(object, &kinds)) {
-        compare_object(name, object, live.get(name).copied(), &mut out);
-    }
     // Missing objects are expected before the first bundle is applied.
-    let is_first = kinds.contains("Namespace") && !objects.iter().any(is_managed_by_aic);
-    let is_expected = is_first && !c.design.cluster.existing.is_empty();
-    let unapplied = out.extract_if(.., |drift| is_expected && drift.repair == APPLY);
-    let unapplied = Vec::from_iter(BTreeSet::from_iter(unapplied.map(|drift| drift.object)));
-    out.extend(orphaned_objects(&live, &desired));
-    for drift in &mut out {
-        super::secrets::hide(&drift.object, &drift.field, drift.design.as_mut(), "design");
-        super::secrets::hide(&drift.object, &drift.field, drift.cluster.as_mut(), "cluster");
+    let is_first = kinds.contains("Namespace")
+        && !objects.iter().any(is_managed_by_aic)
+        && !c.design.cluster.existing.is_empty();
+
+    let (mut out, mut unapplied) = (Vec::new(), Vec::new());
+    for (id, object) in desired.iter().filter(|(id, _)| kinds.contains(&*id.kind)) {
+        let mut found = Vec::new();
+        compare_object(&id.to_string(), object, live.get(id).copied(), &mut found);
+
+        // No field manager owns what the first bundle would add.
+        let is_new = |drift: &mut Drift| {
+            is_first
+                && drift.design.is_some()
+                && drift.by.is_none()
+                && (drift.cluster.is_none() || id.kind == "Node")
+        };
+        if found.extract_if(.., is_new).count() > 0 {
+            unapplied.push(id.to_string());
+        }
+        out.extend(found.into_iter().map(|drift| without_secrets(id, drift)));
     }
+    out.extend(orphaned_objects(&live, &desired));
     out.extend(super::hosts::compare(c, objects));
     out.order_by(|a, b| a.object.cmp(&b.object));
     let compared = live
         .iter()
-        .filter(|(name, object)| desired.0.contains_key(*name) || kind_of(object) == "Node")
+        .filter(|(name, object)| desired.contains_key(*name) || kind_of(object) == "Node")
         .count();
     let absent: BTreeSet<&str> = desired
-        .0
         .values()
         .map(|object| kind_of(&object.value))
         .filter(|kind| !kind.is_empty() && !kinds.contains(kind))
@@ -99,16 +109,31 @@ pub(crate) fn compare_with_coverage(
     Ok((out, coverage))
 }
 
-fn by_name(objects: &[Value]) -> BTreeMap<String, &Value> {
-    objects.iter().filter_map(|object| Some((name_of(object)?, object))).into_map()
+fn by_identity(objects: &[Value]) -> BTreeMap<ObjectId, &Value> {
+    objects.iter().filter_map(|object| Some((ObjectId::of(object)?, object))).into_map()
+}
+
+fn without_secrets(id: &ObjectId, mut drift: Drift) -> Drift {
+    super::secrets::hide(&id.kind, &drift.field, drift.design.as_mut(), "design");
+    super::secrets::hide(&id.kind, &drift.field, drift.cluster.as_mut(), "cluster");
+    drift
 }
 
 /// Reports objects from an earlier bundle that are no longer in the design.
-fn orphaned_objects(live: &BTreeMap<String, &Value>, desired: &Objects) -> Vec<Drift> {
-    live.iter()
-        .filter(|(name, object)| is_managed_by_aic(object) && !desired.0.contains_key(*name))
-        .map(|(name, object)| Drift::for_object(name, None, Some(*object), DELETE))
-        .collect()
+fn orphaned_objects(
+    live: &BTreeMap<ObjectId, &Value>,
+    desired: &BTreeMap<ObjectId, Object>,
+) -> Vec<Drift> {
+    let mut orphans = Vec::new();
+    for (id, object) in live {
+        if is_managed_by_aic(object) && !desired.contains_key(id) {
+            orphans.push(without_secrets(
+                id,
+                Drift::for_object(&id.to_string(), None, Some(object), DELETE),
+            ));
+        }
+    }
+    orphans
 }
 
 /// Adds the drift between a desired object and its `live` version.
@@ -147,27 +172,14 @@ fn objects_of_dump(dump: &str) -> Result<Vec<Value>, String> {
     }
 }
 
-/// Returns the bundle objects that are applied to the cluster.
-fn objects_of_bundle(design: &Side) -> Result<Objects, String> {
-    let mut out = Objects::default();
-    for path in design.paths.iter().filter(|path| is_applied(path)) {
-        if let Some(text) = design.texts.read(path) {
-            out.extend(objects::read(path, &text, "")?);
-        }
+/// The objects that are applied to the cluster. Those with generated names cannot be matched.
+fn objects_of_bundle(design: &Side) -> Result<BTreeMap<ObjectId, Object>, String> {
+    let mut out = BTreeMap::new();
+    for path in design.paths.iter().filter(|path| BundlePath(path).holds_objects()) {
+        let objects = design.source(path)?.objects()?;
+        out.extend(objects.into_iter().filter_map(|object| Some((object.id()?, object))));
     }
     Ok(out)
-}
-
-fn is_applied(path: &str) -> bool {
-    BundlePath(path).is_under(Area::Kubernetes)
-        && path.ends_with(".yaml")
-        && !BundlePath(path).is_kustomization()
-}
-
-/// Returns whether the dump would include the object if it existed. Objects with generated names
-/// cannot be matched.
-fn dump_would_have(object: &Object, kinds: &BTreeSet<&str>) -> bool {
-    kinds.contains(kind_of(&object.value)) && object.value["metadata"]["name"].is_string()
 }
 
 /// A field-by-field comparison of a desired object with its live version.
@@ -183,7 +195,7 @@ struct Comparison<'a> {
 
 impl<'a> Comparison<'a> {
     fn new(name: &'a str, object: &'a Object, live: &'a Value, out: &'a mut Vec<Drift>) -> Self {
-        let (kind, file) = (kind_of(&object.value), object.file.as_str());
+        let (kind, file) = (kind_of(&object.value), &*object.file);
         Self { name, kind, file, live, path: Path::default(), out }
     }
 

@@ -30,11 +30,10 @@ pub mod rollout;
 mod scope;
 mod scripts;
 mod secrets;
+mod subject;
 mod tables;
 mod verdict;
 
-#[cfg(not(target_arch = "wasm32"))]
-pub(crate) use provides::ADDRESSES;
 pub(crate) use provides::Topic;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -57,7 +56,10 @@ pub use verdict::Loss;
 use crate::base::bundle_path::{BundlePath, PLAN};
 use crate::base::compact::Order as _;
 use crate::base::{Sources, parallel};
+use crate::compare::subject::{Setting, Subject};
 use crate::lower::provision::{self, InstallPlan};
+use crate::manifests::bundled;
+use crate::manifests::identity::ObjectId;
 use crate::manifests::kinds::GroupKind;
 
 /// One of the two bundles in a comparison.
@@ -83,6 +85,15 @@ impl Side<'_> {
     #[cfg(not(target_arch = "wasm32"))]
     pub(crate) fn kubernetes_version(&self) -> Option<String> {
         Some(self.json::<Plan>(PLAN).ok()?.cluster.kubernetes)
+    }
+
+    fn source<'p>(&self, path: &'p str) -> Result<bundled::Source<'p>, String> {
+        bundled::Source::load(&|path| self.try_read(path), path)
+    }
+
+    /// The objects of a file. It has none if it is invalid, which the comparison of files reports.
+    fn objects(&self, path: &str) -> Vec<bundled::Object> {
+        bundled::read(&|path| self.try_read(path), path).unwrap_or_default()
     }
 
     /// Parses a JSON file. A missing file is treated as `{}`.
@@ -161,9 +172,16 @@ pub struct Change {
     pub source: Option<&'static str>,
     /// The affected hosts and workloads.
     pub touches: Arc<Touched>,
-    /// The API group of the object, because a kind alone is ambiguous.
     #[serde(skip)]
-    group: String,
+    subject: Subject,
+    /// The identity of a renamed object in the old bundle.
+    #[serde(skip)]
+    former_id: Option<ObjectId>,
+    /// The rule that gives the impact and `why`.
+    #[serde(skip)]
+    fact: Option<&'static impact::Fact>,
+    #[serde(skip)]
+    pub(crate) alias: Alias,
     /// Whether the impact is unknown, and the change does not fail for that.
     #[serde(skip)]
     is_unchecked: bool,
@@ -176,6 +194,15 @@ pub struct Change {
     /// Like [`Loss::extent`], for a change that fails by itself. It includes the hidden values.
     #[serde(skip)]
     pub(crate) extent: String,
+}
+
+/// What version 0.6 printed for an object that gets its namespace from a kustomization. `--allow`
+/// and `aic.accept` can still contain that.
+#[derive(Debug, Default)]
+pub(crate) struct Alias {
+    pub name: Option<String>,
+    pub extent: Option<String>,
+    renamed_from: Option<String>,
 }
 
 /// How an object or text file changed.
@@ -264,8 +291,7 @@ pub(crate) fn compare_for_report(old: &Side, new: &Side) -> Result<Comparison, S
     let mut comparison = compare_with(old, new, Texts::Omit)?;
     for change in &mut comparison.changes {
         if change.fails() {
-            change.extent =
-                verdict::checksum(&serde_json::to_string(&change.what).unwrap_or_default());
+            change.measure();
         }
         secrets::hide_in_change(change);
     }
@@ -318,9 +344,8 @@ fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, Stri
 }
 
 fn installs_driver(side: &Side) -> bool {
-    let text = side.read("kubernetes/gpu/clusterpolicy.yaml").unwrap_or_default();
-    let policy = serde_saphyr::from_str::<Value>(&text).unwrap_or_default();
-    policy["spec"]["driver"]["enabled"] == true
+    let policies = side.objects("kubernetes/gpu/clusterpolicy.yaml");
+    policies.iter().any(|policy| policy.spec()["driver"]["enabled"] == true)
 }
 
 /// The maximum size of the changed region for a line diff. Larger diffs take minutes to compute and
@@ -402,9 +427,38 @@ impl Change {
         BundlePath(&self.file)
     }
 
+    fn id(&self) -> Option<&ObjectId> {
+        self.subject.id()
+    }
+
+    /// The identity under which the cluster has the object.
+    fn deployed_id(&self) -> Option<&ObjectId> {
+        self.former_id.as_ref().or(self.id())
+    }
+
     fn is(&self, kind: GroupKind) -> bool {
-        let name = self.object.as_deref().and_then(|name| name.split(' ').next());
-        name == Some(kind.kind) && kind.groups.contains(&&*self.group)
+        self.name_if(kind).is_some()
+    }
+
+    /// The name of the object, if it has this kind.
+    fn name_if(&self, kind: GroupKind) -> Option<&str> {
+        self.id()?.name_if(kind)
+    }
+
+    fn group(&self) -> &str {
+        self.id().map_or("", |id| &id.group)
+    }
+
+    pub(crate) fn namespace(&self) -> Option<&str> {
+        self.id()?.namespace.as_deref()
+    }
+
+    fn setting(&self) -> Option<&Setting> {
+        if let Subject::Setting(setting) = &self.subject { Some(setting) } else { None }
+    }
+
+    fn follows(&self, fact: &impact::Fact) -> bool {
+        self.fact.is_some_and(|own| own.is(fact))
     }
 
     fn apply_to_object(&self, name: &str, objects: &mut BTreeMap<String, Value>) {

@@ -2,12 +2,17 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde_json::Value;
 
 use super::blocks;
+use crate::base::bundle_path::BundlePath;
 use crate::base::parallel;
+use crate::compare::subject::Subject;
+use crate::manifests::bundled;
+use crate::manifests::identity::ObjectId;
 
 /// A parsed YAML document.
 #[derive(Clone, Debug, PartialEq)]
@@ -35,14 +40,18 @@ pub fn name_of(value: &Value) -> Option<String> {
 pub fn read(file: &str, text: &str, other: &str) -> Result<Vec<Document>, String> {
     /// The minimum number of documents for parallel parsing.
     const PARALLEL_THRESHOLD: usize = 200;
-    let [documents, others] = [text, other].map(|text| text.split("\n---\n").collect::<Vec<_>>());
+    let [documents, others] = [text, other].map(bundled::generated_documents);
     let by_host = others.iter().filter_map(|document| Some((host_of(document)?, *document)));
     let file = File { name: file, by_host: by_host.collect(), documents, others };
-    parallel::each(&file.changed(), PARALLEL_THRESHOLD, |(index, document)| {
+    let parts = parallel::each(&file.changed(), PARALLEL_THRESHOLD, |(index, document)| {
         file.read(*index, document)
-    })
-    .into_iter()
-    .collect()
+    });
+
+    let mut documents = Vec::new();
+    for part in parts {
+        documents.extend(part?);
+    }
+    Ok(documents)
 }
 
 /// A file's documents on both sides of the comparison.
@@ -82,12 +91,20 @@ impl<'a> File<'a> {
         }
     }
 
-    fn read(&self, index: usize, document: &str) -> Result<Document, String> {
-        let text = self.differing(index, document);
-        let value =
-            serde_saphyr::from_str::<Value>(&text).map_err(|e| format!("{}: {e}", self.name))?;
-        let object = Object { file: self.name.to_owned(), index, value };
-        Ok(Document { location: self.location(index, document), object })
+    fn read(&self, index: usize, document: &str) -> Result<Vec<Document>, String> {
+        let objects = bundled::parse(self.name, &self.differing(index, document))?;
+        let mut values =
+            Vec::from_iter(objects.into_iter().map(|own| Arc::unwrap_or_clone(own.value)));
+        // The document exists even if only the other side has fields that differ.
+        if values.is_empty() {
+            values.push(Value::Null);
+        }
+
+        let read = |value| {
+            let object = Object { file: self.name.to_owned(), index, value };
+            Document::new(object, self.location(index, document), host_of(document))
+        };
+        Ok(values.into_iter().map(read).collect())
     }
 
     /// Returns an identifier for an unnamed document.
@@ -133,10 +150,34 @@ fn is_object(document: &str) -> bool {
 pub struct Document {
     /// The file path, with the host or index if the file has several documents.
     location: String,
-    object: Object,
+    pub(super) object: Object,
+    pub(super) subject: Subject,
+    /// The name in the file itself, if the kustomization changes it.
+    pub(super) written_name: Option<String>,
 }
 
 impl Document {
+    fn new(object: Object, location: String, host: Option<&str>) -> Self {
+        let subject = match ObjectId::of(&object.value) {
+            Some(id) if host.is_none() => Subject::Object(id),
+            _ => Subject::Document {
+                kind: kind_of(&object.value).into(),
+                host: host.map(str::to_owned),
+            },
+        };
+        Self { location, object, subject, written_name: None }
+    }
+
+    pub(super) fn applied(object: bundled::Object) -> Self {
+        let bundled::Object { file, index, value, written_id } = object;
+        let object = Object { file: file.to_string(), index, value: Arc::unwrap_or_clone(value) };
+        let location = format!("{file} ({})", index + 1);
+        Self {
+            written_name: written_id.map(|id| id.to_string()),
+            ..Self::new(object, location, None)
+        }
+    }
+
     /// Returns the document's name. An unnamed object, such as a KubeletConfiguration, uses its
     /// kind and file.
     fn name(&self) -> String {
@@ -153,11 +194,37 @@ impl Document {
 #[derive(Debug, Default, PartialEq)]
 pub struct Objects(pub BTreeMap<String, Object>);
 
-impl Objects {
-    /// Returns the objects whose names are not in `others`.
-    pub(super) fn without(&self, others: &Self) -> Vec<(&String, &Object)> {
-        self.0.iter().filter(|(name, _)| !others.0.contains_key(*name)).collect()
-    }
+/// Names the documents of both bundles. Two get the same name only if they are the same object.
+pub(super) fn by_name(sides: [Vec<Document>; 2]) -> [BTreeMap<String, Document>; 2] {
+    let mut groups = FxHashMap::default();
+    sides.map(|documents| {
+        let mut named = BTreeMap::new();
+        for document in documents {
+            let mut name = document.name();
+            if let Some(id) = document.subject.id()
+                && *groups.entry(name.clone()).or_insert_with(|| id.group.clone()) != id.group
+            {
+                name = format!("{name} ({})", id.resource());
+            }
+            if named.contains_key(&name) {
+                name = format!("{name} in {}", document.location);
+            }
+            named.insert(name, document);
+        }
+        named
+    })
+}
+
+/// The documents that `others` lacks, and that can have another name there. A document of one
+/// host cannot, because another host is another machine.
+pub(super) fn unmatched<'a>(
+    own: &'a BTreeMap<String, Document>,
+    others: &BTreeMap<String, Document>,
+) -> Vec<(&'a String, &'a Object)> {
+    let only = own
+        .iter()
+        .filter(|(name, own)| !others.contains_key(*name) && own.subject.host().is_none());
+    only.map(|(name, document)| (name, &document.object)).collect()
 }
 
 impl Extend<Document> for Objects {
@@ -223,10 +290,12 @@ impl<'a> RemovedObject<'a> {
 
     /// Returns whether `other` has the same kind and file name. A new Node is another machine.
     fn is_like(&self, other: &Object) -> bool {
-        let is_of_host = kind_of(&other.value) == "Node" || self.name.contains(".yaml of ");
-        kind_of(&self.object.value) == kind_of(&other.value)
-            && !is_of_host
-            && self.object.file.rsplit('/').next() == other.file.rsplit('/').next()
+        let [own, new] = [self.object, other].map(|object| {
+            let name = BundlePath(&object.file).file_name();
+            let group = object.value["apiVersion"].as_str().map(crate::manifests::kinds::group_of);
+            (kind_of(&object.value), group, name.rsplit_once('.').map(|(stem, _)| stem))
+        });
+        own == new && kind_of(&other.value) != "Node"
     }
 }
 

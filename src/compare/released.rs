@@ -34,12 +34,13 @@ pub(super) fn keep_impacts(lost: &[Lost], changes: &mut [Change]) {
                     if loss.old.is_changed_by(change) =>
                 {
                     change.impact == Impact::Unknown
-                        || gated_fields(&loss.old.kind, fields, removes_pods)
+                        || gated_fields(loss.old.kind(), fields, removes_pods)
                 }
                 _ => blocks(change, loss),
             };
             if was_gated {
                 change.is_unchecked = false;
+                change.fact = None;
                 change.impact = Impact::Unknown;
                 change.why = Some("the change takes something away");
                 change.source = Some(impact::UNKNOWN.source);
@@ -77,7 +78,7 @@ pub(super) fn blocks(change: &Change, loss: &Lost) -> bool {
             let namespace = value["metadata"]["namespace"].as_str();
             let mut limits = spec["hard"].as_object().into_iter().flatten();
             limits.any(|(_, limit)| impact::amount(limit) == Some(0))
-                && namespace.is_none_or(|name| name == loss.old.namespace)
+                && namespace.is_none_or(|name| name == loss.old.namespace())
                 && loss.topic == super::Topic::Capacity
         }
         _ => false,

@@ -13,6 +13,7 @@ use super::{Side, tables};
 use crate::base::bundle_path::{Area, BundlePath, PLAN};
 use crate::base::compact::IntoMap as _;
 use crate::base::folder::Folder;
+use crate::compare::subject::Subject;
 use crate::design::HostRole;
 
 /// The resources that a change affects. Based on the old plan, which describes the running cluster.
@@ -111,12 +112,11 @@ impl<'a> Scope<'a> {
         impact: Impact,
         source: &str,
         file: &str,
-        object: &str,
+        subject: &Subject,
         named: &BTreeSet<&str>,
     ) -> Arc<Touched> {
         // An object named after a host affects only that host.
-        let is_per_host = node_of(object).is_some() || host_of(object).is_some();
-        let node = if is_per_host { object } else { "" };
+        let node = subject.node().or(subject.host()).unwrap_or_default();
         let key = [format!("{source} {}", impact.as_str()), file.to_owned(), node.to_owned()];
         if let Some(known) = self.cache.borrow().get(&key) {
             return known.clone();
@@ -124,7 +124,7 @@ impl<'a> Scope<'a> {
         let touched = Arc::new(if impact == Impact::None {
             Touched::default()
         } else {
-            self.find(impact, source, file, object, named)
+            self.find(impact, source, file, subject, named)
         });
         self.cache.borrow_mut().insert(key, touched.clone());
         touched
@@ -135,17 +135,17 @@ impl<'a> Scope<'a> {
         impact: Impact,
         source: &str,
         file: &str,
-        object: &str,
+        subject: &Subject,
         named: &BTreeSet<&str>,
     ) -> Touched {
-        if let Some(node) = node_of(object) {
+        if let Some(node) = subject.node() {
             return self.touched(self.host_indices([node]));
         }
         let path = BundlePath(file);
         let is_of_release = path.is_under(Area::Install) || path.is_rendered() || file == PLAN;
         match (path.area(), path.folder()) {
-            (Area::Hosts, _) if host_of(object).is_some() => {
-                self.touched(self.host_indices(host_of(object)))
+            (Area::Hosts, _) if subject.host().is_some() => {
+                self.touched(self.host_indices(subject.host()))
             }
             (Area::Hosts, _) => {
                 self.touched(path.pool().map(|pool| self.pool(pool)).unwrap_or_default())
@@ -154,7 +154,7 @@ impl<'a> Scope<'a> {
                 let pools = self.plan.pools_on_rail(source.split('.').nth(1).unwrap_or_default());
                 self.touched(self.hosts(|host| pools.contains(&*host.pool)))
             }
-            _ if object.starts_with("NVIDIADriver ") => self.declared(impact, source),
+            _ if subject.kind() == "NVIDIADriver" => self.declared(impact, source),
             (_, Some(Folder::Gpu)) if !named.is_empty() => {
                 self.touched(self.host_indices(named.iter().copied()))
             }
@@ -291,17 +291,6 @@ impl<'a> Scope<'a> {
 fn by_name(plan: &Plan) -> FxHashMap<&str, usize> {
     let hosts = plan.hosts.iter().enumerate();
     hosts.map(|(index, host)| (host.name.as_str(), index)).collect()
-}
-
-/// The host that a Node or a changed machine stands for.
-pub(super) fn node_of(object: &str) -> Option<&str> {
-    object.strip_prefix("Node ").or(object.strip_prefix(super::analyzer::MACHINE))
-}
-
-/// The host name in a per-host document name, such as `hosts/gpu/netplan.yaml of gpu-0`.
-pub(super) fn host_of(object: &str) -> Option<&str> {
-    let (file, host) = object.split_once(" of ")?;
-    (file.ends_with(".yaml") || BundlePath(file).is_under(Area::Hosts)).then_some(host)
 }
 
 /// The device that a file configures, such as `leaf-0` for `network/switches/leaf-0.conf`.

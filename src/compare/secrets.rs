@@ -11,18 +11,19 @@ use crate::base::redact;
 const LAST_APPLIED: &str = "metadata.annotations.kubectl_kubernetes_io/last-applied-configuration";
 
 pub(super) fn hide_in_change(change: &mut Change) {
-    let object = change.object.as_deref().unwrap_or("");
+    let kind = change.subject.kind();
+    let is_of_release = change.path().is_under(Area::Install);
     let is_chart = change.path().is_local_chart();
     let is_opaque = is_chart || change.has_user_values || change.path().is_rendered();
 
     match &mut change.what {
-        ChangeKind::Added { value } if is_opaque || change.path().is_under(Area::Install) => {
+        ChangeKind::Added { value } if is_opaque || is_of_release => {
             hide_unknown(&[], value, "new")
         }
-        ChangeKind::Added { value } => hide(object, &Path::default(), Some(value), "new"),
+        ChangeKind::Added { value } => hide(kind, &Path::default(), Some(value), "new"),
         ChangeKind::Fields { fields, .. } | ChangeKind::Lines { rows: fields, .. } => {
             for field in fields {
-                hide_in_field(object, field, is_opaque);
+                hide_in_field(kind, field, is_opaque);
                 if change.has_user_values {
                     hide_list_keys(&mut field.path);
                 }
@@ -44,7 +45,7 @@ pub(super) fn hide_in_change(change: &mut Change) {
     }
 }
 
-fn hide_in_field(object: &str, field: &mut Field, is_opaque: bool) {
+fn hide_in_field(kind: &str, field: &mut Field, is_opaque: bool) {
     let pointer = field.path.pointer();
     let keys = Vec::from_iter(pointer.split('/'));
 
@@ -59,7 +60,7 @@ fn hide_in_field(object: &str, field: &mut Field, is_opaque: bool) {
         }
     }
     for (value, side) in [(&mut field.old, "old"), (&mut field.new, "new")] {
-        hide(object, &field.path, value.as_mut(), side);
+        hide(kind, &field.path, value.as_mut(), side);
         if is_opaque && let Some(value) = value {
             hide_unknown(&keys, value, side);
         }
@@ -122,8 +123,8 @@ fn hide_credentials(name: &str, value: &mut Value, side: &str) {
     }
 }
 
-/// Replaces the secret strings in `value`, which is at `path` in the object. Keys remain visible.
-pub(crate) fn hide(object: &str, path: &Path, value: Option<&mut Value>, side: &str) {
+/// Replaces the secret strings in `value`, which is at `path` in an object. Keys remain visible.
+pub(crate) fn hide(kind: &str, path: &Path, value: Option<&mut Value>, side: &str) {
     let Some(value) = value else { return };
     let name = match &path.0[..] {
         [.., Step::Element(_, name, _), Step::Key(_)] => name,
@@ -132,14 +133,14 @@ pub(crate) fn hide(object: &str, path: &Path, value: Option<&mut Value>, side: &
     };
     hide_credentials(name, value, side);
 
-    if !object.starts_with("Secret ") {
+    if kind != "Secret" {
         return;
     }
     if let Value::Object(map) = value {
         for (key, inner) in map {
             let mut path = path.clone();
             path.0.push(Step::Key(key.clone()));
-            hide(object, &path, Some(inner), side);
+            hide(kind, &path, Some(inner), side);
         }
     } else if ["data", "stringData", LAST_APPLIED].iter().any(|field| path.starts_with(field)) {
         *value = format!("({side} value hidden)").into();

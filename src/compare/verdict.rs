@@ -7,6 +7,7 @@ use super::provides::{Lost, Source};
 use super::{Change, ChangeKind, Comparison, Impact, released};
 use crate::base::bundle_path::{Area, BundlePath, PLAN};
 use crate::base::names::{count_of, some_of};
+use crate::compare::subject::Setting;
 
 /// Something that the old revision provides and the new one does not.
 #[derive(Clone, Debug, Serialize)]
@@ -31,16 +32,7 @@ pub struct Loss {
 
 impl Source {
     pub(super) fn is_changed_by(&self, change: &Change) -> bool {
-        let old_name = match &change.what {
-            ChangeKind::Fields { renamed_from: Some(old), .. } => Some(old),
-            _ => change.object.as_ref(),
-        };
-        let Some((kind, name)) = old_name.and_then(|name| name.split_once(' ')) else {
-            return false;
-        };
-        // A kustomization can set the namespace.
-        let (namespace, name) = name.split_once('/').unwrap_or((&self.namespace, name));
-        (kind, namespace, name) == (&*self.kind, &*self.namespace, &*self.name)
+        self.id.is_some() && self.id.as_ref() == change.deployed_id()
     }
 }
 
@@ -118,6 +110,17 @@ impl Change {
         self.impact.is_gated() && !self.is_unchecked
     }
 
+    /// Sets the extents. It must precede the hiding of values.
+    pub(super) fn measure(&mut self) {
+        let mut what = serde_json::to_value(&self.what).unwrap_or_default();
+        self.extent = checksum(&what.to_string());
+
+        if let Some(name) = &self.alias.renamed_from {
+            what["renamed_from"] = name.as_str().into();
+            self.alias.extent = Some(checksum(&what.to_string()));
+        }
+    }
+
     /// The object's name, or else the file's path.
     pub(crate) fn name(&self) -> &str {
         self.object.as_deref().unwrap_or(&self.file)
@@ -143,7 +146,7 @@ impl Change {
                     .contains(&step)
                         || step.ends_with("Probe")
                 };
-                self.name().starts_with(super::analyzer::RELEASE)
+                matches!(self.setting(), Some(Setting::Release(_)))
                     || self.has_user_values
                     || fields.iter().any(|field| field.path.pointer().split('/').any(is_of_program))
             }

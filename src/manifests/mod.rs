@@ -1,9 +1,11 @@
 //! Reads user manifests and keeps source spans, so that diagnostics can point into the YAML.
 
+pub(crate) mod bundled;
 pub(crate) mod controllers;
 mod documents;
 pub(crate) mod files;
 mod generated;
+pub(crate) mod identity;
 mod json;
 pub(crate) mod kinds;
 pub(crate) mod kustomize;

@@ -20,21 +20,21 @@ const OWN_RELEASES: &str = "install/flux/addons/releases.yaml";
 const APPLICATIONS: &str = "install/argocd/applications.yaml";
 const UNITS: &str = "install/argocd/units.yaml";
 
-pub const HAND_OVER: &Fact = &Fact::new(
+pub static HAND_OVER: &Fact = &Fact::new(
     &[],
     "",
     Impact::Rebuild,
     "the old controller must release its objects before you merge; `aic rollout` prints the steps",
     FLUX,
 );
-pub const PRUNED: &Fact = &Fact::new(
+pub static PRUNED: &Fact = &Fact::new(
     &[],
     "",
     Impact::DataLoss,
     "Flux deletes every object of this Kustomization, because it has no `deletionPolicy: Orphan`",
     FLUX,
 );
-pub const MOVED: &Fact = &Fact::new(
+pub static MOVED: &Fact = &Fact::new(
     &[],
     "",
     Impact::Recreate,
@@ -42,7 +42,7 @@ pub const MOVED: &Fact = &Fact::new(
     rollout` prints the steps that prevent this",
     "https://fluxcd.io/flux/faq/",
 );
-pub const NEW_ROOT: &Fact = &Fact::new(
+pub static NEW_ROOT: &Fact = &Fact::new(
     &[],
     "",
     Impact::None,
@@ -50,7 +50,7 @@ pub const NEW_ROOT: &Fact = &Fact::new(
     merge; `aic rollout` prints the step",
     "docs/bundle.md",
 );
-pub const UNITS_REMOVED: &Fact = &Fact::new(
+pub static UNITS_REMOVED: &Fact = &Fact::new(
     &[],
     "",
     Impact::Rebuild,
@@ -58,7 +58,7 @@ pub const UNITS_REMOVED: &Fact = &Fact::new(
     the steps that prevent this",
     "docs/bundle.md",
 );
-const SUBMITTED_ONCE: &Fact = &Fact::new(
+static SUBMITTED_ONCE: &Fact = &Fact::new(
     &[],
     "",
     Impact::JobRestart,
@@ -67,7 +67,7 @@ const SUBMITTED_ONCE: &Fact = &Fact::new(
     "docs/bundle.md",
 );
 
-const REPLICAS_RESET: &Fact = &Fact::new(
+static REPLICAS_RESET: &Fact = &Fact::new(
     &[],
     "",
     Impact::RollingRestart,
@@ -94,11 +94,11 @@ pub fn of_edit([old, object]: [&Value; 2], fact: &'static Fact) -> &'static Fact
 /// Whether the controller delivers each workload as a unit of its own.
 pub fn has_units(side: &Side) -> bool {
     // Only that layout has a Kustomization `workloads` that waits for no other.
-    let is_independent = |text: String| {
-        let mut documents = text.split("\n---");
-        documents.any(|text| text.contains("\n  name: workloads\n") && !text.contains("dependsOn:"))
-    };
-    side.paths.contains(UNITS) || side.read(KUSTOMIZATIONS).is_some_and(is_independent)
+    side.paths.contains(UNITS)
+        || side
+            .objects(KUSTOMIZATIONS)
+            .iter()
+            .any(|own| own.name() == "workloads" && own.spec()["dependsOn"].is_null())
 }
 
 /// The name of the Kustomization or unit that applies a file of `kubernetes/`.
@@ -219,9 +219,7 @@ pub fn values_file(release: &str) -> String {
 
 /// Whether a bundle installs an add-on, with any installer.
 pub fn installs(side: &Side, release: &str) -> bool {
-    let lists = |file: &&str| {
-        side.read(file).is_some_and(|text| text.contains(&format!("\n  name: {release}\n")))
-    };
+    let lists = |file: &&str| side.objects(file).iter().any(|own| own.name() == release);
     side.paths.contains(&values_file(release))
         || [RELEASES, OWN_RELEASES, APPLICATIONS].iter().any(lists)
 }

@@ -12,11 +12,11 @@ const fn leaves(why: &'static str) -> Fact {
     Fact::new(&[], "", Impact::Rebuild, why, "docs/operations.md")
 }
 
-pub const QUORUM_LEAVES: &Fact =
+pub static QUORUM_LEAVES: &Fact =
     &leaves("etcd loses its quorum unless these members leave one at a time, as in `aic rollout`");
-pub const REPLICAS_LEAVE: &Fact =
+pub static REPLICAS_LEAVE: &Fact =
     &leaves("these hosts can hold all replicas of a volume, so the data must move first");
-pub const NEW_HARDWARE: &Fact = &Fact::new(
+pub static NEW_HARDWARE: &Fact = &Fact::new(
     &[],
     "",
     Impact::Reboot,
@@ -24,7 +24,7 @@ pub const NEW_HARDWARE: &Fact = &Fact::new(
     "docs/operations.md",
 );
 
-pub const NEW_BMC_ADDRESS: &Fact = &Fact::new(
+pub static NEW_BMC_ADDRESS: &Fact = &Fact::new(
     &[],
     "",
     Impact::None,
@@ -32,7 +32,7 @@ pub const NEW_BMC_ADDRESS: &Fact = &Fact::new(
     "docs/operations.md",
 );
 
-pub const NEW_DRIVER: &Fact = &Fact::new(
+pub static NEW_DRIVER: &Fact = &Fact::new(
     &[],
     "",
     Impact::Drain,

@@ -8,7 +8,7 @@ use super::{Fact, Impact, overrides, releases, unquoted};
 use crate::base::bundle_path::BundlePath;
 use crate::base::folder::Folder;
 
-const VALUE: &Fact = &Fact::new(
+static VALUE: &Fact = &Fact::new(
     &[],
     "",
     Impact::Unknown,

@@ -139,6 +139,11 @@ pub struct Fact {
 }
 
 impl Fact {
+    /// A named fact is a `static`, so its address identifies it.
+    pub(super) fn is(&self, other: &Self) -> bool {
+        std::ptr::eq(self, other)
+    }
+
     const fn new(
         of: &'static [&'static str],
         field: &'static str,
@@ -259,7 +264,7 @@ fn ordinal(version: Version) -> i128 {
 }
 
 /// The result for a change that no rule describes.
-pub(super) const UNKNOWN: &Fact = &Fact::new(
+pub(super) static UNKNOWN: &Fact = &Fact::new(
     &[],
     "",
     Impact::Unknown,
@@ -267,7 +272,7 @@ pub(super) const UNKNOWN: &Fact = &Fact::new(
     "docs/review.md",
 );
 
-pub(super) const INCOMPLETE: &Fact = &Fact::new(
+pub(super) static INCOMPLETE: &Fact = &Fact::new(
     &[],
     "",
     Impact::Unknown,

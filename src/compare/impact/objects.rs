@@ -3,7 +3,7 @@
 use super::{Fact, Impact, When};
 
 /// The name of this ConfigMap contains a checksum of the files.
-pub const FILES: &Fact = &Fact::new(
+pub static FILES: &Fact = &Fact::new(
     &[],
     "",
     Impact::None,
@@ -11,7 +11,7 @@ pub const FILES: &Fact = &Fact::new(
     "docs/review.md",
 );
 
-pub const NEW_ALLOCATOR: &Fact = &Fact::new(
+pub static NEW_ALLOCATOR: &Fact = &Fact::new(
     &[],
     "",
     Impact::Drain,

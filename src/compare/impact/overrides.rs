@@ -9,14 +9,14 @@ use crate::base::image::ImageRef;
 
 const REVIEW: &str = "docs/review.md";
 
-pub const PATCHED: &Fact = &Fact::new(
+pub static PATCHED: &Fact = &Fact::new(
     &[],
     "",
     Impact::Unknown,
     "a patch sets this field, and aic has no rule for its value",
     REVIEW,
 );
-pub const CHART_VALUE: &Fact = &Fact::new(
+pub static CHART_VALUE: &Fact = &Fact::new(
     &[],
     "",
     Impact::Unknown,
@@ -24,9 +24,9 @@ pub const CHART_VALUE: &Fact = &Fact::new(
     if Helm can render the chart",
     REVIEW,
 );
-pub const TUNED: &Fact =
+pub static TUNED: &Fact =
     &Fact::new(&[], "", Impact::RollingRestart, "the pods of the release are replaced", REVIEW);
-pub const DESCRIPTIVE: &Fact =
+pub static DESCRIPTIVE: &Fact =
     &Fact::new(&[], "", Impact::None, "no controller changes a pod for this field", REVIEW);
 
 /// The keys that charts use, by convention, for settings that only replace pods.

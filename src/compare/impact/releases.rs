@@ -8,16 +8,16 @@ const fn fact(impact: Impact, why: &'static str) -> Fact {
     Fact::new(&[], "", impact, why, HELM)
 }
 
-pub const IDENTITY: &Fact = &fact(
+pub static IDENTITY: &Fact = &fact(
     Impact::Rebuild,
     "another chart or namespace does not take over the objects and volumes of the release",
 );
-pub const DOWNGRADE: &Fact =
+pub static DOWNGRADE: &Fact =
     &fact(Impact::Unknown, "an older version may not read the data of the newer one");
-pub const UNORDERED: &Fact =
+pub static UNORDERED: &Fact =
     &fact(Impact::Unknown, "aic cannot tell whether this version is older or newer");
-pub const SKIPPED: &Fact =
+pub static SKIPPED: &Fact =
     &fact(Impact::Rebuild, "this add-on must be upgraded one minor version at a time");
-pub const REMOVED: &Fact = &fact(Impact::Unknown, "uninstalling a release can delete its data");
-pub const DRIVER_REMOVED: &Fact =
+pub static REMOVED: &Fact = &fact(Impact::Unknown, "uninstalling a release can delete its data");
+pub static DRIVER_REMOVED: &Fact =
     &fact(Impact::Rebuild, "pods cannot mount the volumes of this driver without it");

@@ -15,7 +15,7 @@ const CEPH: &[&str] = &[
     "CephFilesystemSubVolumeGroup",
 ];
 
-pub const NO_EXPANSION: &Fact = &Fact::new(
+pub static NO_EXPANSION: &Fact = &Fact::new(
     &[],
     "",
     Impact::Rebuild,
@@ -23,16 +23,16 @@ pub const NO_EXPANSION: &Fact = &Fact::new(
     VOLUMES,
 );
 
-pub const MORE_OSDS: &Fact =
+pub static MORE_OSDS: &Fact =
     &Fact::new(&[], "", Impact::Rebuild, "Ceph rebalances data onto the new disks", OSDS);
-pub const FEWER_OSDS: &Fact = &Fact::new(
+pub static FEWER_OSDS: &Fact = &Fact::new(
     &[],
     "",
     Impact::Rebuild,
     "Ceph must copy the data off these disks before they are removed",
     OSDS,
 );
-pub const MORE_LOCAL_DISKS: &Fact = &Fact::new(
+pub static MORE_LOCAL_DISKS: &Fact = &Fact::new(
     &[],
     "",
     Impact::None,
@@ -40,7 +40,7 @@ pub const MORE_LOCAL_DISKS: &Fact = &Fact::new(
     its share of free space on the old disks too",
     "docs/operations.md",
 );
-pub const CRUSH_MOVE: &Fact = &Fact::new(
+pub static CRUSH_MOVE: &Fact = &Fact::new(
     &[],
     "",
     Impact::Rebuild,

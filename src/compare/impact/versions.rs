@@ -5,44 +5,44 @@ use crate::versions::{is_release, kubernetes_patch, minor};
 
 const SKEW: &str = "https://kubernetes.io/releases/version-skew-policy/";
 
-pub const UPGRADE: &Fact = &Fact::new(
+pub static UPGRADE: &Fact = &Fact::new(
     &[],
     "",
     Impact::Drain,
     "the control plane is upgraded first, then each node is drained and upgraded",
     SKEW,
 );
-pub const DOWNGRADE: &Fact = &Fact::new(
+pub static DOWNGRADE: &Fact = &Fact::new(
     &[],
     "",
     Impact::Rebuild,
     "Kubernetes cannot be downgraded to an earlier minor version",
     SKEW,
 );
-pub const OLDER_PATCH: &Fact = &Fact::new(
+pub static OLDER_PATCH: &Fact = &Fact::new(
     &[],
     "",
     Impact::Unknown,
     "the playbooks refuse to install an older patch release of Kubernetes",
     "docs/operations.md",
 );
-const NO_RELEASE: &Fact = &Fact::new(
+static NO_RELEASE: &Fact = &Fact::new(
     &[],
     "",
     Impact::Unknown,
     "one of the versions is not a release of Kubernetes, so their order is not known",
     "docs/rules.md",
 );
-pub const SKIPPED_MINOR: &Fact =
+pub static SKIPPED_MINOR: &Fact =
     &Fact::new(&[], "", Impact::Rebuild, "an upgrade must not skip a minor version", SKEW);
-pub const DISTRIBUTION: &Fact = &Fact::new(
+pub static DISTRIBUTION: &Fact = &Fact::new(
     &[],
     "",
     Impact::Rebuild,
     "changing the distribution requires a new cluster",
     "docs/review.md",
 );
-pub const OS: &Fact = &Fact::new(
+pub static OS: &Fact = &Fact::new(
     &[],
     "",
     Impact::Reboot,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::facts::{Facts, Guarantee, Permission};
-use super::world::{Object, World, entries, items, parse, selects, text};
+use super::world::{Object, World, entries, items, selects, text};
 use crate::base::bundle_path::{Area, BundlePath};
 
 /// Each of these built-in roles includes those before it.
@@ -123,7 +123,9 @@ fn add_login(world: &World, facts: &mut Facts) {
     {
         let text = world.side.read(path).filter(|text| text.contains("oidc-"));
         // The comparison of the files reports invalid YAML.
-        for document in parse(path, text.as_deref()).unwrap_or_default() {
+        for document in
+            crate::manifests::bundled::parse(path, &text.unwrap_or_default()).unwrap_or_default()
+        {
             let mut options = BTreeMap::new();
             find_options(&document.value, &mut options);
             options.retain(|name, _| name.starts_with("oidc-"));

@@ -7,6 +7,7 @@ use ipnet::IpNet;
 use super::world::Object;
 use crate::base::names::some_of;
 use crate::compare::impact::overrides::is_minor_upgrade;
+use crate::manifests::identity::ObjectId;
 
 pub enum Guarantee {
     /// Something that other facts depend on. Its own removal is no loss.
@@ -158,28 +159,29 @@ fn lost_permissions(old: &BTreeSet<Permission>, new: &BTreeSet<Permission>) -> V
 pub struct Source {
     pub file: String,
     pub index: usize,
-    pub kind: String,
-    pub namespace: String,
-    pub name: String,
+    /// `None` if the fact comes from a whole file.
+    pub id: Option<ObjectId>,
+}
+
+impl Source {
+    pub fn kind(&self) -> &str {
+        self.id.as_ref().map_or("", |id| &id.kind)
+    }
+
+    pub fn namespace(&self) -> &str {
+        self.id.as_ref().and_then(|id| id.namespace.as_deref()).unwrap_or_default()
+    }
 }
 
 impl From<&Object> for Source {
     fn from(object: &Object) -> Self {
-        let [kind, namespace, name] =
-            [object.kind(), object.namespace(), object.name()].map(str::to_owned);
-        Self { file: object.file.to_string(), index: object.index, kind, namespace, name }
+        Self { file: object.file.to_string(), index: object.index, id: object.id() }
     }
 }
 
 impl From<&str> for Source {
     fn from(file: &str) -> Self {
-        Self {
-            file: file.into(),
-            index: 0,
-            kind: String::new(),
-            namespace: String::new(),
-            name: String::new(),
-        }
+        Self { file: file.into(), index: 0, id: None }
     }
 }
 
@@ -306,7 +308,7 @@ impl Facts {
                 continue;
             }
 
-            let namespace = format!("namespace {}", fact.source.namespace);
+            let namespace = format!("namespace {}", fact.source.namespace());
             if self.is_removed(&namespace, new) && !new.0.contains_key(subject) {
                 with_namespace.entry(namespace).or_default().push(subject.clone());
                 continue;
@@ -330,7 +332,7 @@ impl Facts {
                 self.0[&subject].source.clone(),
             );
             losses.push(Lost {
-                topic: Topic::Namespace(old.name.clone()),
+                topic: Topic::Namespace(old.id.clone().map(|id| id.name).unwrap_or_default()),
                 items: contents,
                 subject,
                 event,

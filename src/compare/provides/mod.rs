@@ -24,7 +24,6 @@ pub(crate) use facts::Topic;
 pub(super) use facts::{Lost, Source};
 pub(crate) use hosts::ADDRESSES;
 use world::World;
-pub(super) use world::{parse, set_namespace};
 
 /// The StorageClass that a bundle gives to a PVC which names none.
 pub(super) fn default_class(side: &Side) -> Option<String> {

@@ -1,7 +1,6 @@
 //! The objects of one revision, as a cluster receives them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use serde_json::{Value, json};
 
@@ -10,6 +9,7 @@ use crate::base::bundle_path::BundlePath;
 use crate::base::folder::Folder;
 use crate::base::parallel;
 use crate::compare::{Plan, Side};
+pub(super) use crate::manifests::bundled::Object;
 use crate::manifests::{kinds, selectors, templates};
 
 /// The generated objects of these folders contribute to no fact. The plan describes the Nodes.
@@ -18,37 +18,6 @@ const WITHOUT_FACTS: [Folder; 5] =
 
 /// The label that the API server gives to every namespace.
 pub const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
-
-#[derive(Clone)]
-pub struct Object {
-    pub file: Arc<str>,
-    pub index: usize,
-    pub value: Arc<Value>,
-}
-
-impl Object {
-    pub fn kind(&self) -> &str {
-        text(&self.value["kind"])
-    }
-
-    pub fn name(&self) -> &str {
-        text(&self.value["metadata"]["name"])
-    }
-
-    /// Empty for a cluster-wide object.
-    pub fn namespace(&self) -> &str {
-        text(&self.value["metadata"]["namespace"])
-    }
-
-    pub fn spec(&self) -> &Value {
-        &self.value["spec"]
-    }
-
-    /// Such as `Deployment chat/chat`.
-    pub fn title(&self) -> String {
-        format!("{} {}/{}", self.kind(), self.namespace(), self.name())
-    }
-}
 
 /// The pods of one template.
 pub struct Pods<'a> {
@@ -176,96 +145,23 @@ impl<'a> World<'a> {
 pub fn read(sides: [&Side; 2]) -> Result<[Vec<Object>; 2], String> {
     let has_facts = |path: &&String| {
         let path = BundlePath(path);
-        (path.holds_objects() || path.is_kustomization() && path.workload().is_some())
-            && path.folder().is_none_or(|folder| !WITHOUT_FACTS.contains(&folder))
+        path.holds_objects() && path.folder().is_none_or(|folder| !WITHOUT_FACTS.contains(&folder))
     };
     let paths = Vec::from_iter(sides[0].paths.union(&sides[1].paths).filter(has_facts));
     let files = parallel::each(&paths, 16, |path| -> Result<_, String> {
-        let (old, new) = (sides[0].try_read(path)?, sides[1].try_read(path)?);
-        let before = parse(path, old.as_deref())?;
-        let after = if old == new { before.clone() } else { parse(path, new.as_deref())? };
+        let (old, new) = (sides[0].source(path)?, sides[1].source(path)?);
+        let before = old.objects()?;
+        let after = if old == new { before.clone() } else { new.objects()? };
         Ok([before, after])
     });
 
     let mut objects = [Vec::new(), Vec::new()];
     for file in files {
         for (all, own) in objects.iter_mut().zip(file?) {
-            all.extend(own);
+            all.extend(own.into_iter().filter(|object| !object.name().is_empty()));
         }
-    }
-    let [old, new] = objects.map(kustomized);
-    Ok([old?, new?])
-}
-
-pub fn parse(path: &str, text: Option<&str>) -> Result<Vec<Object>, String> {
-    let (documents, fault) =
-        crate::manifests::yaml::parse(crate::base::FileId(0), text.unwrap_or_default());
-    if let Some((_, message)) = fault {
-        return Err(format!("{path}: {message}"));
-    }
-
-    let file: Arc<str> = path.into();
-    let mut objects = Vec::new();
-    for (index, document) in documents.iter().enumerate() {
-        let value = document.json();
-        let values =
-            if value["kind"] == "List" { items(&value["items"]).to_vec() } else { vec![value] };
-        objects.extend(values.into_iter().map(|value| Object {
-            file: file.clone(),
-            index,
-            value: value.into(),
-        }));
     }
     Ok(objects)
-}
-
-/// Applies the namespace and the patches of each kustomization to the user's manifests.
-fn kustomized(mut objects: Vec<Object>) -> Result<Vec<Object>, String> {
-    let has_settings = |object: &&Object| {
-        BundlePath(&object.file).is_kustomization()
-            && (object.value["namespace"].is_string() || object.value["patches"].is_array())
-    };
-    for kustomization in Vec::from_iter(objects.iter().filter(has_settings).cloned()) {
-        let folder = kustomization.file.trim_end_matches("kustomization.yaml");
-        let mut own =
-            Vec::from_iter(objects.iter_mut().filter(|object| object.file.starts_with(folder)));
-
-        for patch in items(&kustomization.value["patches"]) {
-            apply_patch(&format!("{folder}{}", text(&patch["path"])), &patch["target"], &mut own)?;
-        }
-        if let Some(namespace) = kustomization.value["namespace"].as_str() {
-            own.into_iter()
-                .for_each(|object| set_namespace(Arc::make_mut(&mut object.value), namespace));
-        }
-    }
-
-    objects.retain(|object| !object.name().is_empty());
-    Ok(objects)
-}
-
-fn apply_patch(path: &str, target: &Value, objects: &mut [&mut Object]) -> Result<(), String> {
-    let file =
-        objects.iter().find(|object| *object.file == *path).ok_or(format!("{path} is missing"))?;
-    let patch: json_patch::Patch = serde_json::from_value(Value::clone(&file.value))
-        .map_err(|error| format!("{path}: {error}"))?;
-    for object in objects
-        .iter_mut()
-        .filter(|object| target["kind"] == object.kind() && target["name"] == object.name())
-    {
-        json_patch::patch(Arc::make_mut(&mut object.value), &patch)
-            .map_err(|error| format!("{path}: {error}"))?;
-    }
-    Ok(())
-}
-
-/// Gives an object the namespace in which it is applied, unless it is cluster-wide or has one.
-pub fn set_namespace(object: &mut Value, namespace: &str) {
-    if object["metadata"].is_object()
-        && !object["metadata"]["namespace"].is_string()
-        && !kinds::is_cluster_wide(text(&object["apiVersion"]), text(&object["kind"]))
-    {
-        object["metadata"]["namespace"] = json!(namespace);
-    }
 }
 
 pub fn text(value: &Value) -> &str {

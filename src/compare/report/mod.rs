@@ -114,11 +114,7 @@ fn texts(pieces: &[Piece]) -> String {
 }
 
 fn kind_or_file_name(change: &Change) -> &str {
-    let object = change.object.as_deref().and_then(|name| name.split_once(' '));
-    match object.filter(|(kind, _)| !kind.contains('/')) {
-        Some((kind, _)) => kind,
-        None => change.file.rsplit('/').next().unwrap_or(""),
-    }
+    change.subject.category().unwrap_or(change.path().file_name())
 }
 
 /// How a field differs.

@@ -2,13 +2,14 @@
 
 use serde_json::{Value, json};
 
+use super::super::Side;
 use super::super::releases::{Release, releases};
-use super::super::{Side, objects};
 use super::{Action, Rollout, Task};
 use crate::addons::operators::calico::pool_name;
 use crate::base::escape::shell_word;
 use crate::base::folder::Folder;
 use crate::lower::install::replicas;
+use crate::manifests::bundled::Object;
 use crate::versions::{CALICO, KEDA, NVIDIA_DRA, PROMETHEUS_ADAPTER};
 
 #[derive(Clone, Debug, Default)]
@@ -58,8 +59,7 @@ impl AddonSteps {
         }
 
         for change in &comparison.changes {
-            let is_issuer =
-                change.object.as_ref().is_some_and(|name| name.starts_with("ClusterIssuer "));
+            let is_issuer = change.subject.kind() == "ClusterIssuer";
             if is_issuer && change.path().is_in(Folder::Gateways) {
                 steps.renewals.extend(reissue(sides, &change.file));
             }
@@ -111,16 +111,10 @@ fn new_encapsulation(releases: [&Release; 2]) -> Vec<String> {
 /// cert-manager keeps a valid certificate when its issuer changes. This does what `cmctl renew`
 /// does. Source: cert-manager/cmctl, pkg/renew/renew.go.
 fn reissue(sides: [&Side; 2], file: &str) -> Vec<String> {
-    let [old, new] = sides.map(|side| {
-        let mut all = objects::Objects::default();
-        all.extend(
-            objects::read(file, &side.read(file).unwrap_or_default(), "").unwrap_or_default(),
-        );
-        all.0
-    });
+    let [old, new] = sides.map(|side| side.objects(file));
 
-    let authority = |all: &std::collections::BTreeMap<String, objects::Object>| {
-        let issuer = all.values().find(|object| object.value["kind"] == "ClusterIssuer")?;
+    let authority = |all: &[Object]| {
+        let issuer = all.iter().find(|object| object.value["kind"] == "ClusterIssuer")?;
         let spec = &issuer.value["spec"];
         Some([spec["ca"]["secretName"].clone(), spec["acme"]["server"].clone()])
     };
@@ -133,8 +127,10 @@ fn reissue(sides: [&Side; 2], file: &str) -> Vec<String> {
     let patch = json!([{ "op": "add", "path": "/status/conditions/-", "value": condition }]);
 
     let mut commands = Vec::new();
-    for (key, object) in &new {
-        if object.value["kind"] != "Certificate" || !old.contains_key(key) {
+    for object in &new {
+        if object.value["kind"] != "Certificate"
+            || old.iter().all(|known| known.id() != object.id())
+        {
             continue;
         }
 

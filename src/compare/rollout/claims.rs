@@ -1,7 +1,7 @@
 //! Stops the pods whose devices were allocated in a way that no longer applies.
 
 use super::super::plan::Host;
-use super::super::{Change, Impact, Side, allocators, objects};
+use super::super::{Change, Impact, Side, allocators};
 use super::objects::{delete, is_renamed};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, listed_names, names, select};
@@ -21,21 +21,16 @@ impl ClaimUser {
     pub fn of_changed_templates(changes: &[Change], new: &Side) -> Vec<Self> {
         let mut users = Vec::new();
         for change in changes {
-            let is_replaced = change.name().starts_with("ResourceClaimTemplate ")
-                && change.impact == Impact::Recreate
-                && !is_renamed(change);
+            let Some(template) = change.name_if(kinds::RESOURCE_CLAIM_TEMPLATE) else { continue };
+            let is_replaced = change.impact == Impact::Recreate && !is_renamed(change);
             if !is_replaced || !change.path().is_in(Folder::Workloads) {
                 continue;
             }
 
-            let template = change.name().rsplit(['/', ' ']).next().unwrap_or_default();
             let reference = format!("\"resourceClaimTemplateName\":\"{template}\"");
-            let text = new.read(&change.file).unwrap_or_default();
-            let mut all = objects::Objects::default();
-            all.extend(objects::read(&change.file, &text, "").unwrap_or_default());
 
             // The pod template of a TrainJob is in its runtime.
-            for object in all.0.values().map(|object| &object.value) {
+            for object in new.objects(&change.file).iter().map(|object| &*object.value) {
                 if object["kind"] == "TrainJob" || object.to_string().contains(&reference) {
                     users.extend(Self::new(object));
                 }

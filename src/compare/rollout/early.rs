@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::super::objects::{Objects, read};
 use super::super::{Change, ChangeKind, Comparison, Impact, Plan, Side, rail_policies};
 use super::objects::delete;
 use super::stages::Stage;
@@ -14,6 +13,7 @@ use crate::base::bundle_path::BundlePath;
 use crate::base::compact::Order as _;
 use crate::base::escape::shell_word;
 use crate::base::folder::Folder;
+use crate::manifests::identity::ObjectId;
 
 const SRIOV: &str = "sriovnetwork.openshift.io";
 const ATTACHMENT: &str = "NetworkAttachmentDefinition";
@@ -48,11 +48,8 @@ impl RailAgents {
 }
 
 fn network_objects(side: &Side) -> Vec<Value> {
-    let mut all = Objects::default();
-    for path in side.paths.iter().filter(|path| BundlePath(path).is_in(Folder::Network)) {
-        all.extend(read(path, &side.read(path).unwrap_or_default(), "").unwrap_or_default());
-    }
-    all.0.into_values().map(|object| object.value).collect()
+    let paths = side.paths.iter().filter(|path| BundlePath(path).is_in(Folder::Network));
+    paths.flat_map(|path| side.objects(path)).map(|object| Value::clone(&object.value)).collect()
 }
 
 fn groups(objects: &[Value]) -> BTreeSet<String> {
@@ -66,19 +63,20 @@ fn with_functions(objects: &[Value], plan: &Plan, other: &Plan) -> BTreeSet<Stri
     hosts.flatten().map(str::to_owned).collect()
 }
 
-/// The kinds and names of an object, and of the objects that its controller names after it.
-fn occupied(change: &Change) -> Vec<[&str; 2]> {
-    let Some((kind, name)) = change.name().split_once(' ') else { return Vec::new() };
-    match kind {
-        "LeaderWorkerSet" => vec![["Service", name], ["StatefulSet", name]],
-        "JobSet" | "MPIJob" | "TrainJob" => vec![["Service", name]],
+/// The kind, namespace and name of an object, or of those that its controller names after it.
+fn occupied(change: &Change) -> Vec<[&str; 3]> {
+    let Some(ObjectId { kind, name, .. }) = change.id() else { return Vec::new() };
+    let named = |kind| [kind, change.namespace().unwrap_or_default(), name];
+    match kind.as_str() {
+        "LeaderWorkerSet" => vec![named("Service"), named("StatefulSet")],
+        "JobSet" | "MPIJob" | "TrainJob" => vec![named("Service")],
         // The attachment is in another namespace than its network.
         _ if change.path().is_in(Folder::Network)
             && (kind.ends_with("Network") || kind == ATTACHMENT) =>
         {
-            vec![[ATTACHMENT, name.rsplit('/').next().unwrap_or(name)]]
+            vec![[ATTACHMENT, "", name]]
         }
-        _ => vec![[kind, name]],
+        kind => vec![named(kind)],
     }
 }
 
@@ -102,17 +100,17 @@ impl<'a> Rollout<'a> {
         let agents = &self.comparison.rail_agents;
         let displaced = self.displaced(Folder::Network);
         let mut changes = select(self.changes(&[Stage::Removal]), |old| {
-            let needs_operator = agents.leaving_groups.contains(&old.group)
-                || old.group == SRIOV && !agents.reset_hosts.is_empty()
-                || old.group != SRIOV && !agents.converted_hosts.is_empty();
+            let needs_operator = agents.leaving_groups.contains(old.group())
+                || old.group() == SRIOV && !agents.reset_hosts.is_empty()
+                || old.group() != SRIOV && !agents.converted_hosts.is_empty();
             old.path().is_in(Folder::Network) && needs_operator
                 || displaced.iter().any(|other| std::ptr::eq(*other, old))
         });
 
         // The pool configuration limits how many nodes the other deletions drain at once.
         changes.order_by_key(|change| {
-            let is_network = occupied(change).iter().any(|[kind, _]| *kind == ATTACHMENT);
-            (!is_network, change.name().starts_with("SriovNetworkPoolConfig "))
+            let is_network = occupied(change).iter().any(|[kind, ..]| *kind == ATTACHMENT);
+            (!is_network, change.subject.kind() == "SriovNetworkPoolConfig")
         });
         changes
     }
@@ -137,8 +135,8 @@ impl<'a> Rollout<'a> {
         }
         task.actions.extend(changes.iter().copied().filter_map(delete));
 
-        let mut of_sriov = changes.iter().copied().filter(|change| change.group == SRIOV);
-        let namespace = of_sriov.find_map(super::tenants::namespace_of).map(shell_word);
+        let mut of_sriov = changes.iter().copied().filter(|change| change.group() == SRIOV);
+        let namespace = of_sriov.find_map(Change::namespace).map(shell_word);
         if let Some(namespace) = namespace.as_ref().filter(|_| !reset.is_empty()) {
             task.note("Only the SR-IOV operator can undo its host settings. It reboots the nodes.");
             task.actions.push(Action::operate(&format!("no-functions {namespace}"), &reset));

@@ -36,8 +36,7 @@ fn layout(change: &Change) -> Option<&str> {
 
 /// Sets the layout of a node, and waits until the MIG manager reports a new success.
 fn relabel(name: &str, changes: &[&Change]) -> Vec<Action> {
-    let object = Some(format!("Node {name}"));
-    let change = changes.iter().copied().find(|change| change.object == object);
+    let change = changes.iter().copied().find(|change| change.name_if(kinds::NODE) == Some(name));
     let mut commands = match change.and_then(layout).map(shell_word) {
         Some(layout) => vec![format!(
             "kubectl label node {name} --overwrite {MIG_LABEL}={layout} {MIG_LABEL}.state-"

@@ -69,7 +69,7 @@ impl<'a> Rollout<'a> {
 
     /// The staying hosts that get a changed file.
     fn receivers(&self, change: &Change) -> Vec<&'a Host> {
-        let own = change.object.as_deref().and_then(super::super::scope::host_of);
+        let own = change.subject.host();
         let pool = change.path().pool();
         let files = &self.comparison.install.files;
         let is_for_workers =

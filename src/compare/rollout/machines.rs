@@ -7,7 +7,6 @@ use serde_json::Value;
 use super::super::fields::Field;
 use super::super::machines::{DRIVER, POSITION};
 use super::super::plan::Host;
-use super::super::scope::node_of;
 use super::platforms::fields;
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
@@ -32,7 +31,7 @@ pub(super) fn moves_with_machine(work: &Work, cable: &str) -> bool {
 impl<'a> Rollout<'a> {
     pub(super) fn machine_work(&self) -> Work<'a> {
         let changes = self.changes(&[Stage::Machine]).into_iter();
-        changes.filter_map(|change| Some((node_of(change.name())?, fields(change)))).collect()
+        changes.filter_map(|change| Some((change.subject.node()?, fields(change)))).collect()
     }
 
     /// The instruction for machines that run no pods.

@@ -6,7 +6,6 @@ use super::super::{Change, ChangeKind, Impact};
 use super::gpus::restarts_driver;
 use super::members::LABEL;
 use super::stages::Stage;
-use super::tenants::namespace_of;
 use super::{Action, Rollout, Task, any_in, batches, select, services, subject};
 use crate::base::bundle_path::{Area, PLAN};
 use crate::base::compact::Order as _;
@@ -17,19 +16,14 @@ use crate::manifests::kinds;
 
 const SAVE_DATA: &str = "copy the data that you want to keep, because it is deleted with:";
 
-/// The command that deletes an object. Custom kinds get their group, because `job` is ambiguous.
+/// The command that deletes an object. Other documents are only files.
 pub(super) fn delete(change: &Change) -> Option<Action> {
-    // A kustomization is only a file.
-    let name = old_name(change).filter(|_| !change.path().is_kustomization())?;
-    let (kind, name) = name.split_once(' ')?;
-    let mut kind = kind.to_lowercase();
-    if !crate::openapi::is_built_in(&change.group) {
-        kind = format!("{kind}.{}", change.group);
+    let id = change.deployed_id()?;
+    let mut target = format!("{} {}", shell_word(&id.resource()), shell_word(&id.name));
+    if let Some(namespace) = &id.namespace {
+        target += &format!(" -n {}", shell_word(namespace));
     }
-    let name = name.split(' ').next()?;
-    let words = name.split_once('/').map_or(vec![name], |(space, name)| vec![name, "-n", space]);
-    let words = Vec::from_iter(words.into_iter().map(shell_word)).join(" ");
-    Some(Action::Run(format!("kubectl delete {} {words} --ignore-not-found", shell_word(&kind))))
+    Some(Action::Run(format!("kubectl delete {target} --ignore-not-found")))
 }
 
 pub(super) fn is_renamed(change: &Change) -> bool {
@@ -37,7 +31,7 @@ pub(super) fn is_renamed(change: &Change) -> bool {
 }
 
 /// The name under which the cluster has an object.
-pub(super) fn old_name(change: &Change) -> Option<&String> {
+fn old_name(change: &Change) -> Option<&String> {
     match &change.what {
         ChangeKind::Fields { renamed_from: Some(old), .. } => Some(old),
         _ => change.object.as_ref(),
@@ -349,11 +343,10 @@ impl<'a> Rollout<'a> {
         let closed = self.closed_namespaces();
         let (inside, mut objects): (Vec<&Change>, Vec<&Change>) =
             objects.into_iter().partition(|change| {
-                !is_renamed(change)
-                    && namespace_of(change).is_some_and(|name| closed.contains(name))
+                !is_renamed(change) && change.namespace().is_some_and(|name| closed.contains(name))
             });
         objects.order_by_key(|change| {
-            !subject(change).strip_prefix("Namespace ").is_some_and(|name| closed.contains(name))
+            !change.name_if(kinds::NAMESPACE).is_some_and(|name| closed.contains(name))
         });
 
         let mut task = Task::new("Removed objects", &changes);
@@ -372,7 +365,7 @@ impl<'a> Rollout<'a> {
 
         // The namespace of an add-on has the record that Helm needs to uninstall it.
         let of_addons = Vec::from_iter(objects.extract_if(.., |change| {
-            let namespace = change.name().strip_prefix("Namespace ");
+            let namespace = change.name_if(kinds::NAMESPACE);
             !releases.is_empty() && namespace.is_some_and(|name| !self.before.is_used(name))
         }));
 
@@ -415,16 +408,11 @@ const KEPT_RELEASES: &str = "the GitOps controller does not uninstall an add-on 
 fn kept_releases(removed: &[&Change]) -> Vec<String> {
     let mut names = Vec::new();
     for change in removed {
-        let Some((kind, name)) = change.object.as_deref().and_then(|name| name.split_once(' '))
-        else {
-            continue;
-        };
+        let Some(id) = change.id() else { continue };
         let is_listed =
             change.file.ends_with("/releases.yaml") || change.file.ends_with("/applications.yaml");
-        let release = name.rsplit('/').next().unwrap_or(name);
-
-        if is_listed && crate::lower::install::is_kept(release) {
-            names.push(format!("{kind} {name}"));
+        if is_listed && crate::lower::install::is_kept(&id.name) {
+            names.push(id.to_string());
         }
     }
     names

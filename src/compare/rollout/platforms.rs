@@ -5,13 +5,14 @@ use std::collections::BTreeSet;
 
 use super::super::fields::Field;
 use super::super::plan::Host;
-use super::super::{Change, ChangeKind, Impact, analyzer};
+use super::super::{Change, ChangeKind, Impact};
 use super::objects::reasons;
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
 use crate::base::bundle_path::PLAN;
 use crate::base::compact::map_of;
 use crate::base::escape::shell_word;
+use crate::compare::subject::Setting;
 use crate::design::Line;
 use crate::versions::{kubernetes_patch, minor};
 
@@ -186,15 +187,15 @@ impl Rollout<'_> {
         let changes = self.changes(&[Stage::HandOver]);
         let mut task = Task::new("Hand over GitOps ownership before you merge", &changes);
 
-        let named = |name| changes.iter().find(|change| change.object.as_deref() == Some(name));
-        if let Some(change) = named(analyzer::GITOPS) {
+        let named = |setting| changes.iter().find(|change| change.setting() == Some(&setting));
+        if let Some(change) = named(Setting::Gitops) {
             let [old_controller, _] = values(change);
             detach_controller(&mut task, old_controller);
             return task;
         }
 
         let controller = self.comparison.controller;
-        match named(analyzer::LAYOUT).map(|change| change.impact) {
+        match named(Setting::Layout).map(|change| change.impact) {
             Some(Impact::None) => replace_root(&mut task),
             Some(_) => {
                 detach_controller(&mut task, controller);
@@ -204,7 +205,7 @@ impl Rollout<'_> {
         }
 
         let mut moves = changes.clone();
-        moves.retain(|change| change.object.as_deref() != Some(analyzer::LAYOUT));
+        moves.retain(|change| change.setting() != Some(&Setting::Layout));
         if !moves.is_empty() && controller == "flux" {
             move_between_kustomizations(&mut task, &moves);
         } else if !moves.is_empty() {

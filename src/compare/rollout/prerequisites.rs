@@ -104,8 +104,7 @@ impl Rollout<'_> {
         for change in
             self.comparison.changes.iter().filter(|change| change.what != ChangeKind::Removed)
         {
-            let namespace =
-                change.object.as_deref().and_then(|name| name.strip_prefix("Namespace "));
+            let namespace = change.name_if(crate::manifests::kinds::NAMESPACE);
             if objects.iter().any(|object| Some(object.namespace.as_str()) == namespace) {
                 let file = shell_word(&change.file);
                 task.actions.push(Action::Run(format!("kubectl apply --server-side -f {file}")));

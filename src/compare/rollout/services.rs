@@ -4,11 +4,12 @@ use serde_json::Value;
 
 use super::super::plan::{Plan, Workload};
 use super::super::{Change, ChangeKind, Impact, Side};
-use super::objects::{is_renamed, old_name};
+use super::objects::is_renamed;
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
 use crate::base::escape::shell_word;
 use crate::base::folder::Folder;
+use crate::manifests::identity::ObjectId;
 use crate::manifests::kinds;
 
 const GATEWAYS: &str = "kubernetes/gateways";
@@ -27,18 +28,17 @@ fn is_new(change: &Change) -> bool {
     matches!(change.what, ChangeKind::Added { .. }) || is_renamed(change)
 }
 
-/// Converts `Kind namespace/name` to the arguments of kubectl.
-fn arguments(object: &str) -> Option<String> {
-    let (kind, rest) = object.split_once(' ')?;
-    let (namespace, name) = rest.split_once('/')?;
-    Some(format!("{}/{} -n {}", kind.to_lowercase(), shell_word(name), shell_word(namespace)))
+/// The arguments that select a server for kubectl.
+fn arguments(id: &ObjectId) -> Option<String> {
+    let namespace = shell_word(id.namespace.as_ref()?);
+    Some(format!("{}/{} -n {namespace}", id.kind.to_lowercase(), shell_word(&id.name)))
 }
 
 /// The commands that wait for the pods of the changed servers.
 pub(super) fn await_pods(changes: &[&Change]) -> Vec<Action> {
     let mut actions = Vec::new();
     for change in changes.iter().filter(|change| is_server(change)) {
-        let Some(object) = change.object.as_deref().and_then(arguments) else { continue };
+        let Some(object) = change.id().and_then(arguments) else { continue };
         actions.push(Action::Run(if change.is(kinds::LEADER_WORKER_SET) {
             format!("kubectl wait {object} --for=condition=Available --timeout=30m")
         } else {
@@ -61,8 +61,7 @@ pub(in crate::compare) fn interrupted_servers(changes: &[Change], new: &Side) ->
             Impact::None => false,
             Impact::Recreate => true,
             _ if has_only_metadata(change) => false,
-            _ => new_object(change, new)
-                .is_some_and(|object| replaces_all_pods(&object, least_replicas(change, new))),
+            _ => stops_all_pods(change, new),
         };
         if is_interrupted {
             servers.extend(change.object.clone());
@@ -76,30 +75,18 @@ fn has_only_metadata(change: &Change) -> bool {
     fields.iter().all(|field| field.path.pointer().starts_with("/metadata/"))
 }
 
-fn new_object(change: &Change, new: &Side) -> Option<Value> {
-    let (kind, path) = change.object.as_deref()?.split_once(' ')?;
-    let name = path.rsplit('/').next()?;
+fn stops_all_pods(change: &Change, new: &Side) -> bool {
+    let objects = new.objects(&change.file);
+    let Some(server) = objects.iter().find(|own| own.id().as_ref() == change.id()) else {
+        return false;
+    };
 
-    let text = new.read(&change.file)?;
-    let mut objects =
-        text.split("\n---\n").filter_map(|document| serde_saphyr::from_str::<Value>(document).ok());
-    objects.find(|object| object["kind"] == kind && object["metadata"]["name"] == name)
-}
-
-/// The minimum of the autoscaler, which is in the file of a generated server.
-fn least_replicas(change: &Change, new: &Side) -> Option<u64> {
-    let name = change.name().rsplit('/').next()?;
-    for document in new.read(&change.file)?.split("\n---\n") {
-        let spec = serde_saphyr::from_str::<Value>(document)
-            .unwrap_or_default()
-            .get("spec")
-            .cloned()
-            .unwrap_or_default();
-        if spec["scaleTargetRef"]["name"] == name {
-            return spec["minReplicas"].as_u64().or(spec["minReplicaCount"].as_u64());
-        }
-    }
-    None
+    // The autoscaler is in the file of its server.
+    let mut specs = objects.iter().map(|own| own.spec());
+    let scaler = specs.find(|spec| spec["scaleTargetRef"]["name"] == server.name());
+    let minimum =
+        scaler.and_then(|spec| spec["minReplicas"].as_u64().or(spec["minReplicaCount"].as_u64()));
+    replaces_all_pods(&server.value, minimum)
 }
 
 fn replaces_all_pods(object: &Value, minimum: Option<u64>) -> bool {
@@ -133,7 +120,7 @@ fn gpus_in(plan: &Plan, workload: &Workload, pool: &str) -> usize {
 
 impl<'a> Rollout<'a> {
     /// The servers that the new bundle removes or renames, if it also starts new servers.
-    fn replaced_servers(&self) -> Vec<&'a String> {
+    fn replaced_servers(&self) -> Vec<&'a ObjectId> {
         let mut servers = self.changes(&[Stage::Workloads, Stage::Removal]);
         servers.retain(|change| is_server(change));
         if !servers.iter().any(|change| is_new(change)) {
@@ -141,7 +128,7 @@ impl<'a> Rollout<'a> {
         }
 
         servers.retain(|change| change.what == ChangeKind::Removed || is_renamed(change));
-        servers.into_iter().filter_map(old_name).collect()
+        servers.into_iter().filter_map(Change::deployed_id).collect()
     }
 
     /// The changes of gateways that wait for the new pods, because they can detach old routes. The
@@ -154,7 +141,7 @@ impl<'a> Rollout<'a> {
         }
 
         let mut changes = self.changes(&[Stage::Objects]);
-        changes.retain(|change| change.file.starts_with(GATEWAYS));
+        changes.retain(|change| change.path().is_in(Folder::Gateways));
         changes
     }
 
@@ -215,7 +202,7 @@ impl<'a> Rollout<'a> {
         }
 
         let mut commands = Vec::new();
-        for object in self.replaced_servers().into_iter().filter_map(|server| arguments(server)) {
+        for object in self.replaced_servers().into_iter().filter_map(arguments) {
             commands.push(format!("kubectl scale {object} --replicas=0"));
         }
         if commands.is_empty() {

@@ -1,9 +1,10 @@
 //! Decides which task applies a change.
 
-use super::super::{Change, ChangeKind, Impact, analyzer};
-use crate::base::bundle_path::{Area, PLAN};
+use super::super::{Change, ChangeKind, Impact};
+use crate::base::bundle_path::Area;
 use crate::base::folder::Folder;
 use crate::compare::impact::hosts::NEW_BMC_ADDRESS;
+use crate::compare::subject::Setting;
 use crate::manifests::kinds;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,8 +42,8 @@ impl Stage {
         if change.is_refused {
             return Some(Self::Manual);
         }
-        if change.file == PLAN {
-            return Self::of_setting(change);
+        if let Some(setting) = change.setting() {
+            return Self::of_setting(setting, change.impact);
         }
 
         let removes_object = change.what == ChangeKind::Removed && change.object.is_some();
@@ -66,39 +67,24 @@ impl Stage {
         })
     }
 
-    /// The stage of a cluster setting, which the analyzer reports as a named object in `plan.json`.
     /// Returns `None` if the steps of other changes apply the setting.
-    fn of_setting(change: &Change) -> Option<Self> {
-        let name = change.object.as_deref().unwrap_or_default();
-
-        // Later steps move etcd members and replicas.
-        if name.starts_with(analyzer::HOSTS_OF) {
-            return None;
-        }
-        if name.starts_with(analyzer::ALLOCATION_OF) {
-            return Some(Self::Allocation);
-        }
-        if name.starts_with(analyzer::DISKS_OF) {
-            return Some(Self::Disks);
-        }
-        if name.starts_with(analyzer::MACHINE) {
-            return Some(Self::Machine);
-        }
-        if name.starts_with(analyzer::RELEASE) {
-            return Some(match change.impact {
+    fn of_setting(setting: &Setting, impact: Impact) -> Option<Self> {
+        Some(match setting {
+            // Later steps move etcd members and replicas.
+            Setting::Holders(_) => return None,
+            Setting::Allocation(_) => Self::Allocation,
+            Setting::Disks(_) => Self::Disks,
+            Setting::Machine(_) => Self::Machine,
+            Setting::Release(_) => match impact {
                 Impact::Rebuild => Self::Manual,
                 Impact::Unknown => Self::Review,
                 _ => Self::Operators,
-            });
-        }
-
-        Some(match name {
+            },
             // A downgrade or a skipped version has a higher impact.
-            analyzer::VERSION if change.impact == Impact::Drain => Self::Upgrade,
-            analyzer::VERSION | analyzer::DISTRIBUTION | analyzer::OS => Self::Manual,
-            analyzer::OLD_BUNDLE => Self::Review,
-            // The other settings say which GitOps controller owns an object.
-            _ => Self::HandOver,
+            Setting::Version if impact == Impact::Drain => Self::Upgrade,
+            Setting::Version | Setting::Distribution | Setting::Os => Self::Manual,
+            Setting::OldBundle => Self::Review,
+            Setting::Gitops | Setting::Layout | Setting::Owner(_) => Self::HandOver,
         })
     }
 }
@@ -124,7 +110,7 @@ fn needs_no_action(change: &Change) -> bool {
 }
 
 fn lists_work(table: &Change) -> bool {
-    table.impact != Impact::None || is_cabling(table) || table.why == Some(NEW_BMC_ADDRESS.why)
+    table.impact != Impact::None || is_cabling(table) || table.follows(NEW_BMC_ADDRESS)
 }
 
 /// Whether the change adds, removes or moves cables.

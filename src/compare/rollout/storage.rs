@@ -62,7 +62,7 @@ impl Rollout<'_> {
         actions.extend(self.await_osds());
 
         let rebuilt = select(changes.to_vec(), |own| {
-            own.group == "ceph.rook.io" && own.impact == Impact::Rebuild
+            own.group() == "ceph.rook.io" && own.impact == Impact::Rebuild
         });
         let moves_data = !actions.is_empty() || !rebuilt.is_empty();
 

@@ -9,22 +9,13 @@ use super::{Action, Rollout, Task, select};
 use crate::base::escape::shell_word;
 use crate::base::folder::Folder;
 use crate::lower::kubernetes::admission::POLICY_FILE;
-
-/// The name of a changed object of a kind, with its namespace if it has one.
-fn name_of<'a>(change: &'a Change, kind: &str) -> Option<&'a str> {
-    change.object.as_deref()?.strip_prefix(kind)?.strip_prefix(' ')
-}
-
-pub(super) fn namespace_of(change: &Change) -> Option<&str> {
-    let (_, name) = change.object.as_deref()?.split_once(' ')?;
-    Some(name.split_once('/')?.0)
-}
+use crate::manifests::kinds;
 
 impl<'a> Rollout<'a> {
     /// The RoleBindings of removed queues.
     pub(super) fn revoked_bindings(&self) -> Vec<&'a Change> {
         select(self.changes(&[Stage::Removal]), |change| {
-            change.path().is_in(Folder::Policy) && name_of(change, "RoleBinding").is_some()
+            change.path().is_in(Folder::Policy) && change.is(kinds::ROLE_BINDING)
         })
     }
 
@@ -38,7 +29,7 @@ impl<'a> Rollout<'a> {
             let removed = self.changes(&[Stage::Removal]);
             let closed = self.closed_namespaces();
             for change in removed {
-                if namespace_of(change).is_some_and(|name| closed.contains(name)) {
+                if change.namespace().is_some_and(|name| closed.contains(name)) {
                     task.actions.extend(self.last_checkpoint(change));
                 }
             }
@@ -50,11 +41,11 @@ impl<'a> Rollout<'a> {
     /// The namespaces that are removed together with their queues.
     pub(super) fn closed_namespaces(&self) -> BTreeSet<&'a str> {
         let revoked =
-            BTreeSet::from_iter(self.revoked_bindings().into_iter().filter_map(namespace_of));
+            BTreeSet::from_iter(self.revoked_bindings().into_iter().filter_map(Change::namespace));
         let removed = self
             .changes(&[Stage::Removal])
             .into_iter()
-            .filter_map(|change| name_of(change, "Namespace"));
+            .filter_map(|change| change.name_if(kinds::NAMESPACE));
         removed.filter(|name| revoked.contains(name)).collect()
     }
 
@@ -66,7 +57,7 @@ impl<'a> Rollout<'a> {
         // Kueue keeps a queue until its jobs are gone.
         for change in self.changes(&[Stage::Removal]) {
             if let Some((namespace, queue)) =
-                name_of(change, "LocalQueue").and_then(|name| name.split_once('/'))
+                change.namespace().zip(change.name_if(kinds::LOCAL_QUEUE))
                 && !closed.contains(namespace)
                 && self.before.queues.iter().any(|old| old.name == queue)
                 && self.after.queues.iter().all(|new| new.name != queue)
