@@ -40,6 +40,15 @@ pub(super) fn checksum(text: &str) -> String {
     format!("{:08x}", xxhash_rust::xxh3::xxh3_64(text.as_bytes()) >> 32)
 }
 
+fn sentence(subject: &str, event: &str) -> String {
+    let text = format!("{subject} {event}.").replace(char::is_control, " ");
+    let mut text = crate::base::redact::urls(&text, "***").into_owned();
+    if let Some(first) = text.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    text
+}
+
 impl Loss {
     /// The message with its acceptance, as every report prints it.
     pub(crate) fn text(&self) -> String {
@@ -85,18 +94,13 @@ impl Loss {
             .or_else(|| line(old_map, &lost.old))
             .unwrap_or_else(|| lost.old.file.clone());
 
-        let mut message =
-            format!("{} {}.", lost.subject, lost.event).replace(char::is_control, " ");
-        message = crate::base::redact::urls(&message, "***").into_owned();
-        if let Some(first) = message.get_mut(..1) {
-            first.make_ascii_uppercase();
-        }
+        let stored = sentence(&lost.subject, &lost.event.stored());
 
         Self {
             subject: lost.subject.replace(char::is_control, " "),
-            extent: checksum(&format!("{message}\n{}", lost.items.join("\n"))),
+            extent: checksum(&format!("{stored}\n{}", lost.items.join("\n"))),
             accepted: None,
-            message,
+            message: sentence(&lost.subject, &lost.event.to_string()),
             topic: lost.topic,
             line: change.and_then(|index| changes[index].line.clone()).or(Some(declared)),
             change: cause.filter(|index| changes[*index].fails()),

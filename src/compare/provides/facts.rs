@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::IpNet;
 
+use super::event::Event;
 use super::world::Object;
-use crate::base::names::some_of;
 use crate::compare::impact::overrides::is_minor_upgrade;
 use crate::manifests::identity::ObjectId;
 
@@ -83,40 +83,38 @@ impl Guarantee {
         items
     }
 
-    /// The end of a sentence that says what `new` lacks.
-    fn shortfall(&self, new: Option<&Self>) -> Option<String> {
+    /// What `new` lacks.
+    fn shortfall(&self, new: Option<&Self>) -> Option<Event> {
         match (self, new) {
             (Self::Anchor | Self::Has(_, false), _) | (Self::Image(_), None) => None,
             (Self::Entries(_), None) => loses(self.lost_items(None)),
-            (_, None) => Some("no longer exists".into()),
+            (_, None) => Some(Event::Gone),
 
             (
                 Self::AtLeast { amount: old, shown: from },
                 Some(Self::AtLeast { amount: new, shown: to }),
-            ) if new < old => Some(format!("falls from {from} to {to}")),
+            ) if new < old => Some(Event::Falls { from: from.clone(), to: to.clone() }),
             (Self::Backend(old), Some(Self::Backend(new)))
                 if !new.is_certain && new.identity != old.identity =>
             {
-                Some("no longer leads to a pod that is known to serve it".into())
+                Some(Event::Unserved)
             }
             (Self::Image(old), Some(Self::Image(new)))
                 if old != new && !is_minor_upgrade(old, new) =>
             {
-                Some(format!("changes from {old} to {new}, which may not read the stored data"))
+                Some(Event::NewImage { from: old.clone(), to: new.clone() })
             }
 
-            (Self::Has(name, true), Some(Self::Has(_, false))) => Some(format!("loses {name}")),
+            (Self::Has(name, true), Some(Self::Has(_, false))) => loses(vec![(*name).into()]),
             (Self::AtLeast { .. }, Some(Self::Entries(_)))
-            | (Self::Entries(_), Some(Self::AtLeast { .. })) => {
-                Some("cannot be compared with its previous value".into())
-            }
+            | (Self::Entries(_), Some(Self::AtLeast { .. })) => Some(Event::Incomparable),
             _ => loses(self.lost_items(new)),
         }
     }
 }
 
-fn loses(lost: Vec<String>) -> Option<String> {
-    (!lost.is_empty()).then(|| format!("loses {}", some_of(&lost)))
+fn loses(lost: Vec<String>) -> Option<Event> {
+    (!lost.is_empty()).then_some(Event::Loses(lost))
 }
 
 fn lost_entries(old: &BTreeMap<String, String>, new: &BTreeMap<String, String>) -> Vec<String> {
@@ -216,6 +214,8 @@ pub struct Fact {
     pub successor: Option<String>,
     /// Whether the fact exists only to be a successor, and cannot be lost itself.
     pub is_only_successor: bool,
+    /// The parts of this subject that the new revision has on their own.
+    pub remainder: Vec<String>,
 }
 
 impl Fact {
@@ -234,8 +234,7 @@ impl Fact {
 pub struct Lost {
     pub topic: Topic,
     pub subject: String,
-    /// The rest of the sentence.
-    pub event: String,
+    pub event: Event,
     /// All that is lost, if the sentence can name only a part.
     pub items: Vec<String>,
     pub old: Source,
@@ -270,18 +269,26 @@ impl Facts {
             wider: None,
             successor: None,
             is_only_successor: false,
+            remainder: Vec::new(),
         })
     }
 
-    fn shortfall(&self, subject: &str, new: &Self) -> Option<String> {
+    fn shortfall(&self, subject: &str, new: &Self) -> Option<Event> {
         let fact = self.0.get(subject).filter(|fact| !fact.is_only_successor)?;
         let current = new.0.get(subject).or_else(|| new.0.get(fact.successor.as_ref()?));
-        let event = fact.guarantee.shortfall(current.map(|fact| &fact.guarantee))?;
+        let event = match fact.guarantee.shortfall(current.map(|fact| &fact.guarantee))? {
+            Event::Gone if !fact.remainder.is_empty() => Event::Narrowed(fact.remainder.clone()),
+            event => event,
+        };
 
         let wider = fact.wider.as_ref().and_then(|subject| new.0.get(subject));
         wider
             .is_none_or(|wider| fact.guarantee.shortfall(Some(&wider.guarantee)).is_some())
             .then_some(event)
+    }
+
+    pub fn get_mut(&mut self, subject: &str) -> Option<&mut Fact> {
+        self.0.get_mut(subject)
     }
 
     /// Adds the facts of `other`, which are all about one topic.
@@ -327,10 +334,8 @@ impl Facts {
         for (subject, mut contents) in with_namespace {
             // Volumes sort last, and matter most.
             contents.reverse();
-            let (event, old) = (
-                format!("is removed, with {}", some_of(&contents)),
-                self.0[&subject].source.clone(),
-            );
+            let (event, old) =
+                (Event::RemovedWith(contents.clone()), self.0[&subject].source.clone());
             losses.push(Lost {
                 topic: Topic::Namespace(old.id.clone().map(|id| id.name).unwrap_or_default()),
                 items: contents,

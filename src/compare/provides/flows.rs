@@ -10,11 +10,12 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use serde_json::{Value, json};
 
+use super::event::Event;
 use super::facts::{Facts, Guarantee, Lost, Source, Topic};
 use super::grants::{API_SERVER, Direction, Grant, Grants, Peer, api_servers};
 use super::world::{NAMESPACE_NAME, Pods, World, entries, items, keys_of, selects, text};
 use crate::base::bundle_path::{Area, BundlePath, PLAN};
-use crate::base::names::{count_of, matches};
+use crate::base::names::matches;
 use crate::lang::builtins::offset_address;
 
 /// The indices of the two revisions.
@@ -109,11 +110,6 @@ pub fn losses<'a>(old: &'a World<'a>, new: &'a World<'a>) -> Vec<Lost> {
             }
 
             let Some((old, new)) = sources else { continue };
-            let more = if flows.len() > 1 {
-                format!(" and {}", count_of(flows.len() - 1, "more flow"))
-            } else {
-                String::new()
-            };
             let subject = format!(
                 "the traffic {} namespace {namespace}",
                 if direction == Direction::Ingress { "into" } else { "out of" }
@@ -121,7 +117,7 @@ pub fn losses<'a>(old: &'a World<'a>, new: &'a World<'a>) -> Vec<Lost> {
             losses.push(Lost {
                 topic: Topic::Other,
                 subject,
-                event: format!("loses {}{more}", flows[0]),
+                event: Event::LosesFlows(flows.clone()),
                 items: flows,
                 old,
                 new,

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::event::Event;
 use super::facts::{Facts, Guarantee, Lost, Source, Topic};
 use super::world::World;
 use crate::base::bundle_path::{Area, BundlePath, PLAN};
-use crate::base::names::some_of;
 use crate::design::HostRole;
 
 pub const ADDRESSES: &str = "network/addresses.csv";
@@ -90,11 +90,7 @@ pub fn renumbered(old: &World, new: &World) -> Option<Lost> {
     }
 
     let source = Source::from(format!("kubernetes/nodes/{}.yaml", pool?).as_str());
-    let event = format!(
-        "change ({}); to keep them, restore their lines of the lock file, or run `aic lock` on the \
-        old revision if it has none",
-        some_of(&moves)
-    );
+    let event = Event::Renumbered(moves.clone());
     Some(Lost {
         topic: Topic::Addresses,
         items: moves,

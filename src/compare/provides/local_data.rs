@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::eligibility::Needs;
+use super::event::Event;
 use super::facts::{Lost, Topic};
 use super::volumes::{self, Declared};
 use super::world::{Pods, World, items, text};
-use crate::base::names::some_of;
 use crate::compare::plan::Host;
 use crate::design::Distribution;
 use crate::design::drivers::{DRIVERS, Transport};
@@ -96,7 +96,7 @@ fn eligible<'a>(revision: &Revision<'a>, users: &[&Pods<'a>]) -> BTreeSet<&'a st
     accepting.map(|host| host.name.as_str()).collect()
 }
 
-fn leaving_holder<'a>(old: &Revision<'a>, new: &Revision<'a>, claim: &Declared) -> Option<String> {
+fn leaving_holder<'a>(old: &Revision<'a>, new: &Revision<'a>, claim: &Declared) -> Option<Event> {
     let mut holders = eligible(old, &users(old.world, claim));
     // A pod that the bundle does not show, such as an operator's, can have run on any node.
     if holders.is_empty() {
@@ -105,14 +105,11 @@ fn leaving_holder<'a>(old: &Revision<'a>, new: &Revision<'a>, claim: &Declared) 
 
     let leaving = holders.into_iter().filter(|name| !new.nodes.contains_key(name));
     let leaving = Vec::from_iter(leaving.map(str::to_owned));
-    (!leaving.is_empty()).then(|| {
-        let hosts = some_of(&leaving);
-        format!("may leave the cluster ({hosts}) with the only copy, so copy the data first")
-    })
+    (!leaving.is_empty()).then_some(Event::Leaves(leaving))
 }
 
 /// A pod waits forever if its volume is on a host that no longer accepts it.
-fn stranded_pods<'a>(old: &Revision<'a>, new: &Revision<'a>, claim: &Declared) -> Option<String> {
+fn stranded_pods<'a>(old: &Revision<'a>, new: &Revision<'a>, claim: &Declared) -> Option<Event> {
     let after = users(new.world, claim);
     let title = after.first()?.owner.title();
 
@@ -130,5 +127,5 @@ fn stranded_pods<'a>(old: &Revision<'a>, new: &Revision<'a>, claim: &Declared) -
 
     let holders = eligible(old, &before);
     let closed = Vec::from_iter(holders.difference(&open).map(|name| name.to_string()));
-    (!closed.is_empty()).then(|| format!("may no longer accept {title} ({})", some_of(&closed)))
+    (!closed.is_empty()).then_some(Event::Refuses { pods: title, hosts: closed })
 }

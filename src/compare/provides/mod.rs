@@ -8,6 +8,7 @@ mod access;
 mod capacity;
 mod cron;
 mod eligibility;
+mod event;
 mod facts;
 mod flows;
 mod grants;

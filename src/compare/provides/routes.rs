@@ -139,7 +139,25 @@ pub fn add(worlds: [&World; 2], facts: &mut [Facts; 2]) {
                 add_answer(&route, rules, is_new, facts);
             }
         }
+
+        if answers[1].is_empty()
+            && let Some(fact) = facts[0].get_mut(&request.title())
+        {
+            fact.remainder = remaining_paths(request, &rules);
+        }
     }
+}
+
+/// The new paths below a request that is no longer answered as a whole.
+fn remaining_paths(request: &Request, [old, new]: &[Vec<Rule>; 2]) -> Vec<String> {
+    let mut paths = Vec::new();
+    for Rule { request: part, .. } in new {
+        let is_new = request.covers(part) && old.iter().all(|rule| rule.request != *part);
+        if is_new && part.path != request.path && !paths.contains(&part.path) {
+            paths.push(part.path.clone());
+        }
+    }
+    paths
 }
 
 /// The most specific rules for a request, by gateway.
