@@ -169,4 +169,7 @@ impl Defaults {
 
     /// An overridden variable or Helm value keeps its position, instead of moving to the end.
     pub(crate) const KEYS_KEEP_POSITIONS: Self = Self::Sixth;
+
+    /// An object of a user's manifest keeps its namespace, even if another object has none.
+    pub(crate) const WRITTEN_NAMESPACES: Self = Self::Sixth;
 }

@@ -280,6 +280,35 @@ fn set_namespaces(design: &Design, workload: &Workload, manifest: &mut Manifest)
             object.home = kustomized.or(object.namespace.as_ref()).unwrap_or(&default).clone();
         }
     }
+
+    let is_kustomized =
+        manifest.survey.is_none() && !design.lock.has(crate::design::Defaults::WRITTEN_NAMESPACES);
+    if is_kustomized && let Some(object) = manifest.displaced_by(&workload.namespace) {
+        let message = format!(
+            "the bundle puts {} `{}` into namespace `{}`, although the manifest names another",
+            object.kind, object.name, workload.namespace
+        );
+        let warning = Diagnostic::warning("AIC1601", message)
+            .at(object.root.span, "names another namespace")
+            .why("before `defaults 6`, one object without a namespace moves all objects of a file")
+            .help("write the namespace in which the object runs, or run `aic lock --defaults`");
+        manifest.faults.push(warning);
+    }
+}
+
+impl Manifest {
+    pub(crate) fn omits_namespace(&self) -> bool {
+        self.objects.iter().any(|object| object.namespace.is_none())
+    }
+
+    /// An object that would lose its own namespace if a kustomization supplied the missing ones.
+    pub(crate) fn displaced_by(&self, namespace: &str) -> Option<&Object> {
+        let names_another = |object: &&Object| match &object.namespace {
+            _ if object.is(kinds::NAMESPACE) => object.name != namespace,
+            own => own.as_ref().is_some_and(|own| own != namespace),
+        };
+        self.objects.iter().find(names_another).filter(|_| self.omits_namespace())
+    }
 }
 
 /// The namespace for objects that do not set one. With `aic check FILE`, it is the namespace of

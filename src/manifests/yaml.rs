@@ -121,7 +121,7 @@ pub(crate) fn parse_range(
 }
 
 /// The start offsets of concatenated JSON values, as `jq` prints them. YAML has one part.
-fn json_starts(text: &str) -> Vec<usize> {
+pub(crate) fn json_starts(text: &str) -> Vec<usize> {
     let mut starts = vec![0];
     if text.trim_start().starts_with('{') {
         let mut values =

@@ -30,7 +30,7 @@ use super::kinds::{Kustomization, KustomizePatch, StringMap, non_empty, tolerati
 use super::object::{Document, ObjectBuilder};
 use super::{Artifacts, FolderSettings};
 use crate::Compilation;
-use crate::base::bundle_path::{Area, BundlePath};
+use crate::base::bundle_path::BundlePath;
 use crate::base::compact::Order as _;
 use crate::base::folder::Folder;
 use crate::design::{ControlPlane, Design, Existing, Origin, Pool, PoolId, Workload};
@@ -176,7 +176,7 @@ fn kustomizations(artifacts: &mut Artifacts) {
 /// applied before its host joins loses its taints.
 fn folders(artifacts: &Artifacts) -> BTreeMap<String, BTreeSet<String>> {
     let mut folders: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    let applied = artifacts.files.keys().filter(|path| is_applied(path));
+    let applied = artifacts.files.keys().filter(|path| BundlePath(path).holds_objects());
     for (parent, name) in applied.flat_map(|path| ancestors(path)) {
         folders.entry(parent.to_owned()).or_default().insert(name.to_owned());
     }
@@ -187,12 +187,6 @@ fn folders(artifacts: &Artifacts) -> BTreeMap<String, BTreeSet<String>> {
 fn ancestors(path: &str) -> impl Iterator<Item = (&str, &str)> {
     std::iter::successors(path.rsplit_once('/'), |(parent, _)| parent.rsplit_once('/'))
         .take_while(|step| *step != ("kubernetes", Folder::Nodes.name()))
-}
-
-/// Whether a file is applied to the API server. User manifests may keep a `.yml` extension.
-fn is_applied(path: &str) -> bool {
-    BundlePath(path).is_under(Area::Kubernetes)
-        && (path.ends_with(".yaml") || path.ends_with(".yml"))
 }
 
 fn kustomization(names: BTreeSet<String>, settings: FolderSettings) -> Kustomization {

@@ -8,11 +8,13 @@ use super::super::super::{Artifacts, FolderSettings, object::Document};
 use super::super::rdma::{attached_ports, attachments};
 use super::super::{Input, scheduling};
 use crate::Compilation;
+use crate::base::bundle_path::has_manifest_extension;
 use crate::base::{Diagnostic, Span};
-use crate::design::{Pool, PoolId, Scheduler, Workload, WorkloadKind};
+use crate::design::{Defaults, Pool, PoolId, Scheduler, Workload, WorkloadKind};
+use crate::manifests::kustomize::KUSTOMIZATIONS;
 use crate::manifests::pods::Amounts;
-use crate::manifests::yaml::Node;
-use crate::manifests::{Manifest, Object, Pods};
+use crate::manifests::yaml::{self, Node};
+use crate::manifests::{Manifest, Object, Pods, kinds};
 use crate::nodes::admission::is_placed;
 use crate::nodes::{NodeTaint, PodShape, Resources, gpu_resource, pool_label, resources, runtime};
 use crate::simulate::queues::quotas::default_priority;
@@ -22,18 +24,37 @@ use crate::simulate::queues::requests::priority;
 pub(super) fn lower(input: &Input, manifest: &Manifest, artifacts: &mut Artifacts) {
     let workload = &input.design().workloads[manifest.workload];
     let dir = format!("kubernetes/workloads/{}", workload.name);
-    let name = manifest.path.rsplit('/').next().unwrap_or(&manifest.path);
-    artifacts.text(format!("{dir}/{name}"), with_placement(input, workload, manifest));
+    artifacts
+        .text(format!("{dir}/{}", file_name(manifest)), with_placement(input, workload, manifest));
+
+    let is_kustomized = manifest.omits_namespace() && !writes_namespaces(input, workload, manifest);
     let settings = FolderSettings {
-        namespace: lacks_namespace(manifest).then(|| workload.namespace.clone()),
+        namespace: is_kustomized.then(|| workload.namespace.clone()),
         patches: write_patches(input, workload, manifest, artifacts),
     };
     artifacts.folders.insert(dir, settings);
 }
 
-/// Whether any object omits its namespace.
-fn lacks_namespace(manifest: &Manifest) -> bool {
-    manifest.objects.iter().any(|object| object.namespace.is_none())
+/// The user's name for the file, with an ending that gets it applied.
+fn file_name(manifest: &Manifest) -> String {
+    let name = manifest.path.rsplit('/').next().unwrap_or(&manifest.path);
+    if has_manifest_extension(name) && !KUSTOMIZATIONS.contains(&name) {
+        name.into()
+    } else {
+        format!("{name}.yaml")
+    }
+}
+
+/// Whether each object gets its namespace, because a kustomization would replace the written ones.
+fn writes_namespaces(input: &Input, workload: &Workload, manifest: &Manifest) -> bool {
+    input.design().lock.has(Defaults::WRITTEN_NAMESPACES)
+        && manifest.displaced_by(&workload.namespace).is_some()
+}
+
+fn add_namespace(text: &str, object: &Object) -> Option<Insertion> {
+    let metadata = object.root.get("metadata").filter(|own| own.get("namespace").is_none())?;
+    let is_namespaced = !kinds::is_cluster_wide(&object.api_version, &object.kind);
+    is_namespaced.then(|| entry(text, metadata, "namespace", &format!("{:?}", object.home)))
 }
 
 /// Writes patches for missing settings if the workload sets `complete = true`.
@@ -84,6 +105,15 @@ fn with_placement(input: &Input, workload: &Workload, manifest: &Manifest) -> St
     let mut insertions: Vec<Insertion> = objects
         .flat_map(|object| object_insertions(input, workload, &manifest.text, object))
         .collect();
+    if writes_namespaces(input, workload, manifest) {
+        insertions.extend(
+            manifest.objects.iter().filter_map(|object| add_namespace(&manifest.text, object)),
+        );
+    }
+    // kubectl reads one JSON value after another, but Kustomize needs separators.
+    insertions
+        .extend(yaml::json_starts(&manifest.text)[1..].iter().map(|at| (*at, "\n---\n".into())));
+
     // A template that is shared through a YAML anchor must be edited only once.
     insertions.sort();
     insertions.dedup();
@@ -126,6 +156,14 @@ fn object_insertions(
 /// Inserts an entry at the start of a mapping.
 fn entry(text: &str, map: &Node, key: &str, value: &str) -> Insertion {
     let at = map.span.start as usize;
+    // A JSON file stays valid JSON.
+    if map.in_braces() && text.trim_start().starts_with('{') && text[at..].starts_with('"') {
+        let json = match yaml::parse(map.span.file, value).0.first() {
+            Some(parsed) if value.starts_with(['{', '[', '"']) => parsed.json(),
+            _ => json!(value),
+        };
+        return (at, format!("{}: {json}, ", json!(key)));
+    }
     if map.in_braces() {
         return (at, format!("{key}: {value}, "));
     }
