@@ -86,7 +86,9 @@ pub fn of_edit([old, object]: [&Value; 2], fact: &'static Fact) -> &'static Fact
         return REPLICAS_RESET;
     }
 
-    let is_job = contents::is_job(object["kind"].as_str().unwrap_or_default());
+    let [api_version, kind] =
+        ["apiVersion", "kind"].map(|key| object[key].as_str().unwrap_or_default());
+    let is_job = contents::is_job(api_version, kind);
     let is_ignored = is_job && fact.impact == Impact::JobRestart && !contents::is_replaced(object);
     if is_ignored { SUBMITTED_ONCE } else { fact }
 }

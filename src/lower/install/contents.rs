@@ -38,9 +38,13 @@ impl Kind {
     }
 }
 
-/// Whether the objects of a kind run once. `jobs.sh` has the same definition.
-pub(crate) fn is_job(kind: &str) -> bool {
-    kind == "JobSet" || kind.ends_with("Job") && kind != "CronJob"
+/// Whether the objects of a kind run once. The name alone does not tell: a ScaledJob or a
+/// RecurringJob starts other jobs, and must receive later edits.
+pub(crate) fn is_job(api_version: &str, kind: &str) -> bool {
+    // A training operator has a kind for each framework.
+    let is_modelled =
+        crate::design::Controller::ALL.iter().any(|own| own.group() == group_of(api_version));
+    is_modelled && (kind == "JobSet" || kind.ends_with("Job") && !kind.ends_with("CronJob"))
 }
 
 /// Whether the user's annotations tell Flux or Argo CD to replace an object if it changes.
@@ -106,7 +110,7 @@ fn without_expiry(object: &impl Tree) -> Option<Value> {
 
     // In a RayJob, the field only delays the deletion of the Ray cluster.
     let kind = object.string_of("kind");
-    if !is_job(kind) || kind == "RayJob" {
+    if !is_job(object.string_of("apiVersion"), kind) || kind == "RayJob" {
         return None;
     }
 
@@ -182,7 +186,7 @@ fn copied(c: &Compilation, manifest: &Manifest) -> Vec<Entry> {
 
 pub(super) fn job_kinds(entries: &[&Entry]) -> BTreeSet<Kind> {
     let kinds = entries.iter().map(|entry| &entry.kind);
-    kinds.filter(|kind| is_job(&kind.name)).cloned().collect()
+    kinds.filter(|kind| is_job(&kind.api_version, &kind.name)).cloned().collect()
 }
 
 /// Patches that keep finished jobs, because a controller submits a missing job again. They skip the

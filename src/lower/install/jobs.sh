@@ -4,7 +4,7 @@
 documents() {
   EXISTING=${2-} awk -v wanted="$1" '
     function flush() {
-      job = kind ~ /^(JobSet|.*Job)$/ && kind != "CronJob"
+      job = kind ~ /^(@JOB_KINDS@)$/
       known = index("\n" ENVIRON["EXISTING"] "\n", "\n" kind "/" value["namespace:"] "/" value["name:"] "\n")
       if (text != "" && (wanted == "jobs" ? job : !known)) printf "---\n%s", text
       text = ""

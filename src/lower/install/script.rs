@@ -62,7 +62,7 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
         .replace("@PROGRAMS@", &programs)
         .replace("@CLUSTER@", &c.design.cluster.name);
     if steps.iter().flat_map(|step| &step.commands).any(|line| line.contains("apply_new_jobs")) {
-        out += include_str!("jobs.sh");
+        out += &include_str!("jobs.sh").replace("@JOB_KINDS@", &job_kinds(c).join("|"));
     }
     for Step { title, commands, condition } in steps {
         let condition = condition.map_or(String::new(), |name| format!(" \"${name}\""));
@@ -146,7 +146,7 @@ fn add_workload_steps(
     }
     if order.has(Folder::Workloads) {
         let mut step = apply(c, order, Folder::Workloads);
-        if c.nodes.pods.iter().flatten().any(|shape| is_job(shape.controller.kind())) {
+        if !job_kinds(c).is_empty() {
             step.commands.pop();
             step.commands.push("retry apply_new_jobs ../kubernetes/workloads".into());
         }
@@ -298,4 +298,24 @@ fn update_crds(release: &Release) -> String {
   rm -r "$pulled"
   "#
     )
+}
+
+/// The kinds of the workloads that run once.
+fn job_kinds(c: &Compilation) -> Vec<&str> {
+    let controllers = c.nodes.pods.iter().flatten().map(|shape| shape.controller);
+    let objects = c.manifests.iter().flat_map(|manifest| &manifest.objects);
+    let all = controllers
+        .map(|own| [own.api_version(), own.kind()])
+        .chain(objects.map(|own| [&*own.api_version, &*own.kind]));
+
+    let mut kinds = Vec::new();
+    for [api_version, kind] in all {
+        // The names become part of a script.
+        if is_job(api_version, kind) && kind.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+            kinds.push(kind);
+        }
+    }
+    kinds.sort_unstable();
+    kinds.dedup();
+    kinds
 }

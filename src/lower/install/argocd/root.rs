@@ -101,7 +101,10 @@ fn of_units(c: &Compilation) -> ApplicationSpec {
 fn of_waves(c: &Compilation, contents: &Contents) -> ApplicationSpec {
     // Only `connect.sh` updates the root, so it also names the kinds that the design may gain.
     let mut kinds = job_kinds(&contents.of("kubernetes/workloads"));
-    for controller in Controller::ALL.into_iter().filter(|controller| is_job(controller.kind())) {
+    for controller in Controller::ALL
+        .into_iter()
+        .filter(|controller| is_job(controller.api_version(), controller.kind()))
+    {
         let (api_version, name) = (controller.api_version().into(), controller.kind().into());
         kinds.insert(Kind { api_version, name });
     }
