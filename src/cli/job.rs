@@ -9,12 +9,13 @@ use super::check::compile_valid;
 use super::options::single_target;
 use super::{CompileArgs, print_line};
 use crate::Compilation;
-use crate::base::names::{Grammar, kubernetes_name, nearest};
+use crate::base::names::{Grammar, kubernetes_name, list_of, nearest};
 use crate::design::{Existing, WorkloadId, WorkloadKind, WorkloadWord};
 use crate::lower::kubernetes::QUEUE_LABEL;
 use crate::lower::kubernetes::workloads::is_shared;
 use crate::lower::object::Document;
 use crate::lower::{self, yaml};
+use crate::manifests::identity::ObjectId;
 use crate::simulate::queues::ledger::Ledger;
 
 #[derive(Args)]
@@ -55,40 +56,60 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
 
     let mut job = lower::job::run(&c, id, &name)?;
     lower::job::use_queue_template(&c, id, &mut job);
-    check_claims(arguments, &job)?;
-    job.retain(|document| !is_shared(document));
+    let shared = Vec::from_iter(job.extract_if(.., |document| is_shared(document)));
     for document in &mut job {
         adopt_queue_label(&mut document.value);
     }
-    detach_from_bundle(&c, id, &mut job);
+    detach_from_bundle(&c, id, &mut job)?;
+    check_needs(arguments, &c, &job, &shared)?;
     print_line(Vec::from_iter(job.iter().map(yaml::document)).join("---\n").trim_end())
 }
 
-/// A run cannot bring its own claim template or ComputeDomain, so the bundle must have them.
-fn check_claims(arguments: &Arguments, job: &[Document]) -> Result<(), String> {
-    let is_claim = |object: &&Value| {
-        matches!(object["kind"].as_str(), Some("ResourceClaimTemplate" | "ComputeDomain"))
-    };
-    let needed = Vec::from_iter(job.iter().map(|document| &document.value).filter(is_claim));
-    if needed.is_empty() || arguments.common.set.is_empty() {
+/// A run brings only its own objects, so the bundle must have all others that it needs.
+fn check_needs(
+    arguments: &Arguments,
+    c: &Compilation,
+    job: &[Document],
+    shared: &[Document],
+) -> Result<(), String> {
+    if arguments.common.set.is_empty() {
         return Ok(());
     }
 
     let common = CompileArgs { set: Vec::new(), ..arguments.common.clone() };
     let built = super::options::compile(&single_target(arguments.design.as_deref())?, &common)?;
-    let present =
-        if built.has_errors() { Vec::new() } else { lower::job::documents(lower::lower(&built)) };
+    if built.has_errors() {
+        eprintln!("not checked: the objects that this run needs, because the design needs `--set`");
+        return Ok(());
+    }
 
-    for object in needed {
-        if !present.iter().any(|document| document.value == *object) {
-            return Err(format!(
-                "this run needs a {} that the bundle does not have without `--set`; put these \
-                values into the design or a `--params` file, and apply that bundle first",
-                object["kind"].as_str().unwrap_or_default()
-            ));
+    let [wanted, present] = [c, &built].map(|own| lower::lower(own).all_objects());
+    let run = Vec::from_iter(job.iter().map(|document| &document.value));
+    let mut candidates = Vec::from_iter(shared.iter().map(|document| &document.value));
+    candidates.extend(wanted.iter().map(|object| &*object.value));
+    candidates.retain(|other| run.iter().all(|own| ObjectId::of(own) != ObjectId::of(other)));
+
+    let mut missing = Vec::new();
+    for at in lower::references::needed(run, &candidates) {
+        let Some(id) = ObjectId::of(candidates[at]) else { continue };
+        let found = present.iter().find(|object| object.id().as_ref() == Some(&id));
+
+        // Other devices or other traffic would stop the run. Another quota or size would not.
+        let must_match = id.kind.ends_with("NetworkPolicy")
+            || shared.iter().any(|own| own.value == *candidates[at]);
+        if found.is_none_or(|object| must_match && *object.spec() != candidates[at]["spec"]) {
+            missing.push(id.to_string());
         }
     }
-    Ok(())
+
+    if missing.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "this run needs {}, which the bundle does not have in this form without `--set`; put these \
+        values into the design or a `--params` file, and apply that bundle first",
+        list_of(&missing, "and")
+    ))
 }
 
 /// The name changes with the job, so that only a changed job starts another run.
@@ -117,14 +138,14 @@ fn check_name(c: &Compilation, id: WorkloadId, name: &str) -> Result<(), String>
 }
 
 /// On an existing cluster with GPUs, a job without a queue needs nothing of the bundle.
-fn detach_from_bundle(c: &Compilation, id: WorkloadId, job: &mut [Document]) {
+fn detach_from_bundle(c: &Compilation, id: WorkloadId, job: &mut [Document]) -> Result<(), String> {
     let cluster = &c.design.cluster;
     let workload = &c.design.workloads[id];
     if workload.queue.is_some()
         || !cluster.has(Existing::Kubernetes)
         || !cluster.has(Existing::GpuOperator)
     {
-        return;
+        return Ok(());
     }
 
     let mut classes = lower::job::documents(lower::lower(c));
@@ -132,8 +153,9 @@ fn detach_from_bundle(c: &Compilation, id: WorkloadId, job: &mut [Document]) {
         matches!(document.value["kind"].as_str(), Some("RuntimeClass" | "PriorityClass"))
     });
     for document in job {
-        detach(&mut document.value, &classes, workload.service_account.is_some());
+        detach(&mut document.value, &classes, workload.service_account.is_some())?;
     }
+    Ok(())
 }
 
 fn find(c: &Compilation, name: &str) -> Result<WorkloadId, String> {
@@ -190,7 +212,7 @@ fn adopt_queue_label(job: &mut Value) {
 }
 
 /// Replaces a pod's references to the bundle, which a user of an existing cluster may not apply.
-fn detach(value: &mut Value, classes: &[Document], has_account: bool) {
+fn detach(value: &mut Value, classes: &[Document], has_account: bool) -> Result<(), String> {
     match value {
         Value::Object(spec) if spec.contains_key("containers") => {
             if !has_account {
@@ -206,13 +228,32 @@ fn detach(value: &mut Value, classes: &[Document], has_account: bool) {
             };
             if let Some(class) = classes.iter().map(|class| &class.value).find(is_used) {
                 spec["runtimeClassName"] = "nvidia".into();
-                for (key, value) in class["scheduling"].as_object().into_iter().flatten() {
-                    spec.entry(key).or_insert_with(|| value.clone());
-                }
+                add_scheduling(value, &class["scheduling"])?;
             }
+            Ok(())
         }
-        Value::Object(all) => all.values_mut().for_each(|v| detach(v, classes, has_account)),
-        Value::Array(all) => all.iter_mut().for_each(|v| detach(v, classes, has_account)),
-        _ => {}
+        Value::Object(all) => all.values_mut().try_for_each(|v| detach(v, classes, has_account)),
+        Value::Array(all) => all.iter_mut().try_for_each(|v| detach(v, classes, has_account)),
+        _ => Ok(()),
     }
+}
+
+/// Merges the `scheduling` of a RuntimeClass into a pod, as the API server does.
+fn add_scheduling(pod: &mut Value, scheduling: &Value) -> Result<(), String> {
+    for (label, wanted) in scheduling["nodeSelector"].as_object().into_iter().flatten() {
+        let own = &mut pod["nodeSelector"][label];
+        if !own.is_null() && own != wanted {
+            return Err(format!("the job selects {own} for `{label}`, but its pool has {wanted}"));
+        }
+        *own = wanted.clone();
+    }
+
+    for toleration in scheduling["tolerations"].as_array().into_iter().flatten() {
+        match pod["tolerations"].as_array_mut() {
+            Some(own) if own.contains(toleration) => {}
+            Some(own) => own.push(toleration.clone()),
+            None => pod["tolerations"] = vec![toleration.clone()].into(),
+        }
+    }
+    Ok(())
 }

@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 use super::{Artifacts, Content};
 use crate::Compilation;
 use crate::addons::Release;
+use crate::base::bundle_path::BundlePath;
 use crate::base::image::{ImageRef, is_registry};
 use crate::design::{Distribution, Existing, Gateway, IssuerWord, Os};
 use crate::versions::{self, Chart};
@@ -133,24 +134,28 @@ pub(crate) fn gaps(c: &Compilation) -> Vec<String> {
 #[doc(hidden)]
 pub fn list(artifacts: &Artifacts) -> Images {
     let mut out = Images::new();
-    for content in artifacts.files.values() {
-        let Content::Documents(documents) = content else { continue };
-        for document in documents {
-            let mut value = document.value.clone();
-            remove_disabled(&mut value);
-            let mut images = Vec::new();
-            walk(&mut value, &mut |reference| images.push(reference.text()));
-            operand_images(&value, &mut images);
-
-            for image in images {
-                let sources = out.entry(image).or_default();
-                if !sources.contains(&document.source) {
-                    sources.push(document.source.clone());
-                }
-            }
-        }
+    for (_, document) in artifacts.documents_under("") {
+        add_images(document.value.clone(), &document.source, &mut out);
+    }
+    for object in artifacts.users_objects() {
+        let workload = BundlePath(&object.file).workload().unwrap_or_default().replace('-', "_");
+        add_images(Value::clone(&object.value), &format!("workload.{workload}"), &mut out);
     }
     out
+}
+
+fn add_images(mut value: Value, source: &str, out: &mut Images) {
+    remove_disabled(&mut value);
+    let mut images = Vec::new();
+    walk(&mut value, &mut |reference| images.push(reference.text()));
+    operand_images(&value, &mut images);
+
+    for image in images {
+        let sources = out.entry(image).or_default();
+        if !sources.iter().any(|known| known == source) {
+            sources.push(source.into());
+        }
+    }
 }
 
 /// Collects the images in fields such as `devicePluginImage`. Like the images of charts, they reach
@@ -267,10 +272,25 @@ fn walk(value: &mut Value, visit: &mut impl FnMut(Reference)) {
             if let Some(reference) = reference(map) {
                 visit(reference);
             }
-            map.values_mut().for_each(|inner| walk(inner, visit));
+            for (key, inner) in map {
+                match (key.as_str(), inner) {
+                    ("containers" | "initContainers", Value::Array(list)) => {
+                        list.iter_mut().for_each(|container| walk_container(container, visit))
+                    }
+                    (_, inner) => walk(inner, visit),
+                }
+            }
         }
         Value::Array(list) => list.iter_mut().for_each(|inner| walk(inner, visit)),
         _ => {}
+    }
+}
+
+/// A container's image needs neither a registry nor a tag.
+fn walk_container(container: &mut Value, visit: &mut impl FnMut(Reference)) {
+    match container.get_mut("image") {
+        Some(Value::String(image)) if !image.is_empty() => visit(Reference::Full(image)),
+        _ => walk(container, visit),
     }
 }
 

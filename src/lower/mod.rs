@@ -18,7 +18,7 @@ pub mod plan;
 pub(crate) mod protect;
 pub(crate) mod provision;
 mod readme;
-mod references;
+pub(crate) mod references;
 mod secrets;
 mod storage;
 mod unexecuted;

@@ -1,15 +1,15 @@
-//! Finds the objects that a generated object names.
+//! Finds what an object needs: the objects that it names, and the policies that let its pods talk.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 use serde_json::Value;
 
 use super::object::Document;
 use super::{Artifacts, Content};
+use crate::base::bundle_path::BundlePath;
 use crate::manifests::references::{self, Target};
-use crate::manifests::templates;
 use crate::manifests::tree::Tree;
+use crate::manifests::{bundled, selectors, templates};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Reference<'a> {
@@ -29,16 +29,11 @@ impl<'a> Reference<'a> {
             return Some(Self { kind: ATTACHMENT, namespace: Some(namespace), name });
         }
         let namespace = object["metadata"]["namespace"].as_str();
-        Some(Self { kind: object["kind"].as_str()?, namespace, name })
-    }
-}
-
-impl fmt::Display for Reference<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.namespace {
-            Some(namespace) => write!(f, "{} {namespace}/{}", self.kind, self.name),
-            None => write!(f, "{} {}", self.kind, self.name),
+        // NVIDIA's DRA driver creates the template that the pods of a ComputeDomain name.
+        if let Some(name) = object["spec"]["channel"]["resourceClaimTemplate"]["name"].as_str() {
+            return Some(Self { kind: "ResourceClaimTemplate", namespace, name });
         }
+        Some(Self { kind: object["kind"].as_str()?, namespace, name })
     }
 }
 
@@ -89,31 +84,80 @@ impl Artifacts {
         names
     }
 
-    /// The objects that the selected files need from other files, also indirectly, by path.
-    #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only `aic build` selects files"))]
-    pub(crate) fn needed_by(
-        &self,
-        is_selected: &dyn Fn(&str) -> bool,
-    ) -> BTreeMap<&str, BTreeSet<Reference<'_>>> {
-        let mut pending = Vec::new();
-        let mut others = BTreeMap::new();
-        for (path, document) in self.documents_under("") {
-            if is_selected(path) {
-                pending.push(document);
-            } else if let Some(reference) = Reference::to(&document.value) {
-                others.insert(reference, (path, document));
-            }
-        }
+    /// The objects of the users' manifests, as a cluster receives them.
+    pub(crate) fn users_objects(&self) -> Vec<bundled::Object> {
+        let files = |path: &str| {
+            Ok(match self.files.get(path) {
+                Some(Content::Text(text)) => Some(text.clone()),
+                // A kustomization and a patch have one document.
+                Some(Content::Documents(documents)) => documents.first().map(super::yaml::document),
+                _ => None,
+            })
+        };
 
-        let mut needed: BTreeMap<&str, BTreeSet<Reference>> = BTreeMap::new();
-        while let Some(document) = pending.pop() {
-            for reference in of(&document.value) {
-                if let Some((path, document)) = others.remove(&reference) {
-                    needed.entry(path).or_default().insert(reference);
-                    pending.push(document);
-                }
+        let mut objects = Vec::new();
+        for (path, content) in &self.files {
+            if matches!(content, Content::Text(_)) && BundlePath(path).workload().is_some() {
+                // An invalid manifest is an error of the design.
+                objects.extend(bundled::read(&files, path).unwrap_or_default());
             }
         }
-        needed
+        objects
     }
+
+    /// The users' objects and all generated ones.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn all_objects(&self) -> Vec<bundled::Object> {
+        let mut objects = self.users_objects();
+        for (path, document) in self.documents_under("") {
+            if Reference::to(&document.value).is_some() {
+                let value = document.value.clone().into();
+                objects.push(bundled::Object {
+                    file: path.into(),
+                    index: 0,
+                    value,
+                    written_id: None,
+                });
+            }
+        }
+        objects
+    }
+}
+
+/// The positions of the `candidates` that `objects` need, also indirectly.
+#[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only commands select objects"))]
+pub(crate) fn needed<'a>(mut objects: Vec<&'a Value>, candidates: &[&'a Value]) -> Vec<usize> {
+    let mut by_name = BTreeMap::new();
+    let mut policies = Vec::new();
+    for (at, candidate) in candidates.iter().enumerate() {
+        if candidate.string_of("kind").ends_with("NetworkPolicy") {
+            policies.push(at);
+        } else if let Some(reference) = Reference::to(candidate) {
+            by_name.entry(reference).or_insert(at);
+        }
+    }
+
+    let mut found = Vec::new();
+    while let Some(object) = objects.pop() {
+        let named = Vec::from_iter(of(object).iter().filter_map(|name| by_name.remove(name)));
+        objects.extend(named.iter().map(|at| candidates[*at]));
+        found.extend(named);
+        found.extend(policies.extract_if(.., |at| admits_traffic(candidates[*at], object)));
+    }
+    found.sort_unstable();
+    found
+}
+
+/// Whether a policy allows some traffic for the pods of an object.
+fn admits_traffic(policy: &Value, object: &Value) -> bool {
+    let spec = &policy["spec"];
+    let has_rules = spec["ingress"].items().chain(spec["egress"].items()).next().is_some();
+    if !has_rules || policy["metadata"]["namespace"] != object["metadata"]["namespace"] {
+        return false;
+    }
+
+    let selector = spec.get("podSelector").unwrap_or(&spec["endpointSelector"]);
+    templates::all(object)
+        .iter()
+        .any(|pod| selectors::selects(selector, |key| pod["metadata"]["labels"][key].as_str()))
 }

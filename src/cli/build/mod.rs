@@ -258,7 +258,19 @@ fn write_or_check(
 }
 
 fn print_missing_objects(artifacts: &Artifacts, part: &Part) {
-    let needed = artifacts.needed_by(&|path| part.has(path));
+    let all = artifacts.all_objects();
+    let (selected, others): (Vec<_>, Vec<_>) =
+        all.iter().partition(|object| part.has(&object.file));
+    let [objects, candidates] =
+        [&selected, &others].map(|list| Vec::from_iter(list.iter().map(|object| &*object.value)));
+
+    let mut needed: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for at in lower::references::needed(objects, &candidates) {
+        needed
+            .entry(&others[at].file)
+            .or_default()
+            .extend(others[at].id().map(|id| id.to_string()));
+    }
     if needed.is_empty() {
         return;
     }
@@ -267,8 +279,7 @@ fn print_missing_objects(artifacts: &Artifacts, part: &Part) {
         "note: the selected files need these objects; add their files to `--only`, unless the \
         cluster already has them"
     );
-    for (path, objects) in needed {
-        let names = Vec::from_iter(objects.iter().map(ToString::to_string));
+    for (path, names) in needed {
         eprintln!("  {path}: {}", names.join(", "));
     }
 }
