@@ -261,8 +261,8 @@ impl Sides {
     /// The sites of the old revision that the project no longer has, each with its new lines in
     /// `aic.accept`.
     pub fn removed_sites(&self) -> Result<Vec<Accepted>, String> {
-        let is_path = self.old.as_ref().is_some_and(|old| Path::new(old).exists());
-        if self.entry().is_some() || self.new.is_some() || is_path {
+        let is_path = self.old.iter().chain(&self.new).any(|side| Path::new(side).exists());
+        if self.entry().is_some() || is_path {
             return Ok(Vec::new());
         }
         let targets = project::targets(None)?;
@@ -273,11 +273,22 @@ impl Sides {
             Some(base) => Revision::parted_from(root, base)?,
             None => Revision::open(root, self.old.as_deref().unwrap_or("HEAD"))?,
         };
-        let old_name = |own: &Target| revision.former_name(&own.entry).unwrap_or(own.entry.clone());
-        let kept = BTreeSet::from_iter(targets.iter().map(old_name));
+        let later = self.new.as_ref().map(|new| Revision::open(root, new)).transpose()?;
+        let later: &dyn Sources = later.as_ref().map_or(&targets[0].disk, |revision| revision);
+        let entries = match self.new {
+            Some(_) => project::entries_in(later)?,
+            None => targets.iter().map(|own| own.entry.trim_start_matches("./").into()).collect(),
+        };
+
+        let mut kept = BTreeSet::new();
+        for entry in entries {
+            kept.extend(revision.former_name(&entry));
+            kept.insert(entry);
+        }
+
         let mut sites = project::entries_in(&revision)?;
         sites.retain(|site| !kept.contains(site));
-        let (old, new) = (acceptances(&revision)?, acceptances(&targets[0].disk)?);
+        let (old, new) = (acceptances(&revision)?, acceptances(later)?);
         Ok(sites.iter().map(|site| Accepted::new(site, &old, &new, |_| true)).collect())
     }
 

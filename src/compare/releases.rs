@@ -6,9 +6,10 @@ use serde_json::Value;
 
 use super::Side;
 use super::impact::{Fact, gitops, overrides, releases as facts};
-use super::objects::{self, Objects};
+use crate::base::bundle_path::{Area, BundlePath, KUSTOMIZATION};
 use crate::base::folder::Folder;
 use crate::base::version::Version;
+use crate::manifests::bundled::Object;
 
 /// The files in which Flux and Argo CD list releases.
 const LISTS: [&str; 3] = [
@@ -46,42 +47,73 @@ impl Release {
     }
 }
 
+const SCRIPT: &str = "install/install.sh";
+
+/// The Helm releases of a bundle, by name.
 pub(crate) fn releases(side: &Side) -> BTreeMap<String, Release> {
     let mut out = BTreeMap::new();
-    let script = side.read("install/install.sh").unwrap_or_default();
-    for line in script.lines().filter_map(|l| l.trim().strip_prefix("helm upgrade --install ")) {
-        let words = Vec::from_iter(line.split(' ').map(|word| word.trim_matches('\'')));
+    for line in commands(side).lines() {
+        // Helm only renders a chart of CRDs, and kubectl applies it.
+        let rest = line.split_once("helm upgrade --install ").or(line.split_once("helm template "));
+        let words = Vec::from_iter(
+            rest.unwrap_or_default().1.split(' ').map(|word| word.trim_matches('\'')),
+        );
         let option = |name| words.windows(2).find(|pair| pair[0] == name).map_or("", |p| p[1]);
-        if let [name, chart, ..] = words[..] {
+
+        if let [name, chart, ..] = words[..]
+            && (!out.contains_key(name) || !option("--namespace").is_empty())
+        {
             let values = side.read(&gitops::values_file(name)).unwrap_or_default();
-            out.insert(
-                name.into(),
-                Release::new(
-                    [option("--repo"), chart, option("--version"), option("--namespace")],
-                    values,
-                ),
-            );
+            let parts = [option("--repo"), chart, option("--version"), option("--namespace")];
+            out.insert(name.to_owned(), Release::new(parts, values));
         }
     }
 
-    let mut all = Objects::default();
-    let sources = side
-        .paths
-        .iter()
-        .map(String::as_str)
-        .filter(|path| path.starts_with("install/flux/") && path.ends_with("/sources.yaml"));
-    for file in LISTS.into_iter().chain(sources) {
-        all.extend(
-            objects::read(file, &side.read(file).unwrap_or_default(), "").unwrap_or_default(),
-        );
-    }
-    for object in all.0.values().filter(|object| LISTS.contains(&&*object.file)) {
-        out.extend(
-            listed(&object.value, &all)
-                .map(|release| (text(&object.value["metadata"]["name"]).into(), release)),
-        );
+    let sources = flux_sources(side);
+    for object in LISTS.into_iter().flat_map(|file| side.objects(file)) {
+        out.extend(listed(&object.value, &sources).map(|release| (object.name().into(), release)));
     }
     out
+}
+
+/// Before version 0.3, only the README had the commands.
+fn commands(side: &Side) -> String {
+    side.read(SCRIPT).or_else(|| side.read("install/README.md")).unwrap_or_default()
+}
+
+fn flux_sources(side: &Side) -> Vec<Object> {
+    let is_source = |path: &&String| {
+        BundlePath(path).release() == Some("flux") && BundlePath(path).file_name() == "sources.yaml"
+    };
+    side.paths.iter().filter(is_source).flat_map(|path| side.objects(path)).collect()
+}
+
+/// The tags of the add-ons that are directories of Git repositories instead of charts, by name.
+fn git_tags(side: &Side) -> BTreeMap<String, String> {
+    let script = commands(side);
+    let sources = flux_sources(side);
+    let applications = side.objects(LISTS[2]);
+
+    let mut tags = BTreeMap::new();
+    for chart in crate::versions::CHARTS.iter().filter(|chart| chart.is_folder()) {
+        let overlay =
+            side.read(&format!("install/{}/{KUSTOMIZATION}", chart.name)).unwrap_or_default();
+        let url = format!("{}//{}?ref=", chart.repository, chart.chart);
+        let in_url = [&script, &overlay]
+            .into_iter()
+            .find_map(|text| text.split_once(&url)?.1.split(['"', '\'', ' ', '\n']).next());
+
+        let listed = sources
+            .iter()
+            .chain(&applications)
+            .find(|own| own.name() == chart.name)
+            .map(Object::spec);
+        let in_list = listed.and_then(|spec| {
+            spec["ref"]["tag"].as_str().or(spec["source"]["targetRevision"].as_str())
+        });
+        tags.extend(in_list.or(in_url).map(|tag| (chart.name.into(), tag.into())));
+    }
+    tags
 }
 
 fn text(value: &Value) -> &str {
@@ -89,14 +121,12 @@ fn text(value: &Value) -> &str {
 }
 
 /// Reads a HelmRelease or an Application.
-fn listed(object: &Value, all: &Objects) -> Option<Release> {
+fn listed(object: &Value, sources: &[Object]) -> Option<Release> {
     let spec = &object["spec"];
     match text(&object["kind"]) {
         "HelmRelease" => {
             let chart = &spec["chart"]["spec"];
-            let source = all
-                .0
-                .get(&format!("HelmRepository flux-system/{}", text(&chart["sourceRef"]["name"])));
+            let source = sources.iter().find(|source| chart["sourceRef"]["name"] == source.name());
             let repository = source.map_or(&Value::Null, |source| &source.value["spec"]["url"]);
             Some(Release::new(
                 [repository, &chart["chart"], &chart["version"], &spec["targetNamespace"]]
@@ -118,7 +148,7 @@ fn listed(object: &Value, all: &Objects) -> Option<Release> {
     }
 }
 
-/// A change of a release that Helm cannot apply safely.
+/// A change of the chart, the namespace or the version of a release.
 pub(super) struct Risk {
     pub release: String,
     pub field: &'static str,
@@ -127,12 +157,13 @@ pub(super) struct Risk {
 }
 
 pub(super) fn risks(old: &Side, new: &Side) -> Vec<Risk> {
-    let is_same = |file: &str| old.read(file) == new.read(file);
-    if is_same("install/install.sh") && LISTS.iter().all(|file| is_same(file)) {
+    let mut files =
+        old.paths.union(&new.paths).filter(|path| BundlePath(path).is_under(Area::Install));
+    if files.all(|file| old.read(file) == new.read(file)) {
         return Vec::new();
     }
     let (before, after) = (releases(old), releases(new));
-    let classes = new.read("kubernetes/storage/storageclasses.yaml").unwrap_or_default();
+    let classes = new.objects("kubernetes/storage/storageclasses.yaml");
     let risk = |(name, old): (&String, &Release)| {
         let (field, values, fact) = match after.get(name) {
             None if after.is_empty() => return None,
@@ -146,7 +177,20 @@ pub(super) fn risks(old: &Side, new: &Side) -> Vec<Risk> {
         };
         Some(Risk { release: name.clone(), field, values, fact })
     };
-    before.iter().filter_map(risk).collect()
+    let mut risks = Vec::from_iter(before.iter().filter_map(risk));
+
+    let tags = git_tags(new);
+    for (release, from) in git_tags(old) {
+        let Some(to) =
+            tags.get(&release).filter(|_| risks.iter().all(|own| own.release != release))
+        else {
+            continue;
+        };
+        if let Some(fact) = version_risk(&release, &from, to) {
+            risks.push(Risk { release, field: "version", values: [from, to.clone()], fact });
+        }
+    }
+    risks
 }
 
 fn update<'a>(
@@ -157,7 +201,8 @@ fn update<'a>(
     if old.chart != new.chart {
         return Some(("chart", [&old.chart, &new.chart], facts::IDENTITY));
     }
-    if old.namespace != new.namespace {
+    // A chart that Helm only renders has no namespace.
+    if old.namespace != new.namespace && !old.namespace.is_empty() && !new.namespace.is_empty() {
         return Some(("namespace", [&old.namespace, &new.namespace], facts::IDENTITY));
     }
     let fact = version_risk(name, &old.version, &new.version)?;
@@ -179,16 +224,18 @@ pub(super) fn version_risk(name: &str, old: &str, new: &str) -> Option<&'static 
     if skips_minor && STEPWISE.contains(&name) {
         return Some(facts::SKIPPED);
     }
-    // The rules for `install/` describe the built-in operators.
-    (from < to && crate::addons::operators::named(name).is_none()).then_some(overrides::TUNED)
+    let is_built_in = crate::addons::operators::named(name).is_some();
+    // A chart can be released again with only another `+build`.
+    let is_other = from < to || old.split_once('+').unzip().1 != new.split_once('+').unzip().1;
+    is_other.then_some(if is_built_in { facts::UPGRADE } else { overrides::TUNED })
 }
 
 /// Other rules judge the removal of a built-in add-on that no StorageClass needs.
-fn removal(name: &str, classes: &str) -> Option<&'static Fact> {
+fn removal(name: &str, classes: &[Object]) -> Option<&'static Fact> {
     let Some(operator) = crate::addons::operators::named(name) else { return Some(facts::REMOVED) };
     let serves_storage = operator.serves.contains(&Folder::Storage);
     let word = name.trim_start_matches("csi-driver-").split("-provisioner").next().unwrap_or(name);
-    let mut provisioners = classes.lines().filter(|line| line.starts_with("provisioner:"));
-    (serves_storage && provisioners.any(|line| line.contains(word)))
+    let mut provisioners = classes.iter().map(|class| text(&class.value["provisioner"]));
+    (serves_storage && provisioners.any(|name| name.contains(word)))
         .then_some(facts::DRIVER_REMOVED)
 }

@@ -34,9 +34,9 @@ pub(crate) fn entries_in(revision: &dyn Sources) -> Result<Vec<String>, String> 
     patterns.extend(patterns.is_empty().then(|| "cluster.aic".to_owned()));
     let files = |pattern: &String| {
         let pattern = pattern.trim_start_matches("./");
-        let mut all = revision.list(pattern.rsplit_once('/').map_or(".", |(dir, _)| dir));
-        all.retain(|path| matches(pattern, path));
-        all
+        let all = revision.list(pattern.rsplit_once('/').map_or(".", |(dir, _)| dir));
+        let paths = all.iter().map(|path| path.trim_start_matches("./"));
+        Vec::from_iter(paths.filter(|path| matches(pattern, path)).map(str::to_owned))
     };
     Ok(patterns.iter().flat_map(files).collect())
 }

@@ -12,6 +12,7 @@ pub static IDENTITY: &Fact = &fact(
     Impact::Rebuild,
     "another chart or namespace does not take over the objects and volumes of the release",
 );
+pub static UPGRADE: &Fact = &fact(Impact::RollingRestart, "the installer upgrades the release");
 pub static DOWNGRADE: &Fact =
     &fact(Impact::Unknown, "an older version may not read the data of the newer one");
 pub static UNORDERED: &Fact =
