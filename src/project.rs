@@ -3,6 +3,7 @@
 #![allow(clippy::disallowed_methods, reason = "a project's files are read here")]
 
 mod config;
+mod file_kind;
 mod locks;
 mod parameters;
 mod positions;
@@ -18,6 +19,7 @@ pub use config::levels;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use config::{ForManifests, for_manifests};
 use config::{ProjectFile, check_version};
+pub(crate) use file_kind::{FileKind, embedded_copies};
 pub use locks::{lock, renamed_locks};
 pub(crate) use parameters::{flatten, parse_parameters};
 pub use sites::entries;

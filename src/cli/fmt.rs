@@ -9,6 +9,7 @@ use super::fix::show_difference;
 use super::{paths_in, print_line, print_with};
 use crate::base::text::{Form, decode};
 use crate::format::format;
+use crate::project::FileKind;
 
 #[derive(Args)]
 pub struct Arguments {
@@ -61,10 +62,12 @@ fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
     for path in if paths.is_empty() { &here[..] } else { paths } {
         if path.is_dir() {
             collect_designs(path, &mut files)?;
-        } else if path.is_file() {
+        } else if !path.is_file() {
+            return Err(format!("{} does not exist", path.display()));
+        } else if FileKind::on_disk(path).is_design() {
             files.push(path.clone());
         } else {
-            return Err(format!("{} does not exist", path.display()));
+            eprintln!("note: {} is not a design, so it is not formatted", path.display());
         }
     }
     Ok(files)
@@ -101,7 +104,7 @@ fn collect_designs(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), String
     for path in paths_in(folder)? {
         if path.is_dir() && !is_hidden(&path) && !path.is_symlink() {
             collect_designs(&path, files)?;
-        } else if path.extension().is_some_and(|extension| extension == "aic") {
+        } else if path.is_file() && FileKind::of(&path, folder, &[]).is_design() {
             files.push(path);
         }
     }

@@ -5,11 +5,7 @@ use std::path::{Path, PathBuf};
 
 /// Returns the path of an up-to-date copy of an embedded file.
 pub fn extract(name: &str, text: &str) -> Option<PathBuf> {
-    // The browser build has no file system.
-    if cfg!(target_arch = "wasm32") {
-        return None;
-    }
-    let path = std::env::temp_dir().join("aic").join(env!("CARGO_PKG_VERSION")).join(name);
+    let path = crate::project::embedded_copies()?.join(name);
     refresh(&path, text).ok().map(|()| path)
 }
 

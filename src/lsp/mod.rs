@@ -4,6 +4,7 @@
 //! [`METHODS`] lists the supported requests. docs/editor.md shows the same table.
 #![allow(clippy::disallowed_methods, reason = "the language server reads and writes files")]
 
+mod applicability;
 mod completion;
 mod diagnostics;
 mod embedded;
@@ -394,6 +395,11 @@ impl Server {
         let Some((.., handler)) = METHODS.iter().find(|(known, ..)| *known == method) else {
             return Err(Refused::Unknown);
         };
+        if document(params)
+            .is_some_and(|file| !applicability::applies_to(method, || self.kind_of(&file)))
+        {
+            return Ok(Value::Null);
+        }
         if !skips_refresh(method) {
             self.refresh();
         }

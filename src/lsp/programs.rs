@@ -16,7 +16,7 @@ use crate::base::{FileId, Sources, Span, workbook};
 use crate::check::suggestions;
 use crate::compile::{Request, Session, run};
 use crate::lang::Options;
-use crate::project::{self, Disk, Target};
+use crate::project::{self, Disk, FileKind, Target};
 
 /// The modification time and size of a file or directory, if it exists.
 type Stamp = Option<(Option<SystemTime>, u64)>;
@@ -217,13 +217,14 @@ impl Build<'_> {
     /// Compiles the programs that include a file.
     fn add_file(&mut self, file: &Path) {
         let (root, entries) = self.server.entries(file);
+        let kind = FileKind::of(file, &root, &entries);
         let name = name_in(&root, file);
         if self.roots.insert(root.clone()) {
             self.server.check_project(&root, &entries);
         }
         entries.into_iter().for_each(|entry| self.add(&root, entry));
         // A file that no program imports is compiled as an entry file.
-        if name.ends_with(".aic") && !self.server.reads(&root, &name) {
+        if kind.is_design() && !self.server.reads(&root, &name) {
             self.add(&root, name);
         }
     }
@@ -439,6 +440,11 @@ impl Server {
             }
             None => (folder.to_owned(), self.entry_in(folder).into_iter().collect()),
         }
+    }
+
+    pub(super) fn kind_of(&self, file: &Path) -> FileKind {
+        let (root, sites) = self.entries(file);
+        FileKind::of(file, &root, &sites)
     }
 
     /// The entry file of a folder that has no `aic.toml`.
