@@ -102,3 +102,27 @@ pub(super) fn back_up(dir: &Path, paths: &[String]) -> io::Result<PathBuf> {
     }
     Ok(backup)
 }
+
+/// Copies a whole bundle as [`back_up`] does. The result is relative if it is below this directory.
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) fn save_bundle(
+    dir: &Path,
+    listed: &std::collections::BTreeSet<String>,
+) -> io::Result<PathBuf> {
+    // A running build has already added its new files to the index.
+    let written = State::read(dir).files;
+    let listed = Vec::from_iter(
+        listed
+            .iter()
+            .filter(|path| written.contains_key(*path) || dir.join(path).is_file())
+            .cloned(),
+    );
+
+    let mut paths = [&listed[..], &[FILE.to_owned()]].concat();
+    paths.retain(|path| dir.join(path).is_file());
+    let copy = back_up(dir, &paths)?;
+    std::fs::write(copy.join(".aic-files"), listed.join("\n") + "\n")?;
+
+    let here = std::fs::canonicalize(".")?;
+    Ok(copy.strip_prefix(here).unwrap_or(&copy).to_owned())
+}

@@ -48,7 +48,7 @@ pub fn write_part(
     part: &Part,
     c: &Compilation,
 ) -> Result<Written, String> {
-    write_and_warn(dir, files, part, c, |_| {}, |_| {})
+    write_and_warn(dir, files, part, c, |_| Ok(()), |_| {})
 }
 
 /// Like [`write_part`]. Calls `before_replace` with the paths of the changed and stale files while
@@ -58,7 +58,7 @@ pub(crate) fn write_and_warn(
     files: &Files,
     part: &Part,
     c: &Compilation,
-    before_replace: impl FnOnce(&[&str]),
+    before_replace: impl FnOnce(&[&str]) -> Result<(), String>,
     warn: impl Fn(String),
 ) -> Result<Written, String> {
     let _lock = open_directory(dir)?;
@@ -147,7 +147,7 @@ fn replace_files<'a>(
     files: &'a Files,
     previous: &Previous,
     c: &Compilation,
-    before_replace: impl FnOnce(&[&str]),
+    before_replace: impl FnOnce(&[&str]) -> Result<(), String>,
     warn: impl Fn(String),
 ) -> Result<BTreeMap<&'a str, Staged>, String> {
     for folder in all_folders(files) {
@@ -158,7 +158,7 @@ fn replace_files<'a>(
     let staged = stage_all(dir, files, c)?;
     let changed = Vec::from_iter(staged.keys().copied().filter(|path| staged[path].is_changed));
     let replaced = [&changed[..], previous.stale].concat();
-    before_replace(&replaced);
+    before_replace(&replaced)?;
 
     let ours = replaced.into_iter().filter(|path| previous.owned.contains(*path));
     if let Some(warning) = back_up_edited(dir, previous.state, ours, &staged)? {

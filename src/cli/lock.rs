@@ -9,19 +9,22 @@ use clap::Args;
 use super::check::{report, verdict};
 use super::options::{compile, compile_from, lock_of};
 use super::{CompileArgs, print_line};
+use crate::base::bundle_path::BundlePath;
+use crate::base::escape::shell_word;
+use crate::base::folder::Folder;
 use crate::base::names::count_of;
 use crate::base::{Changed, Diagnostic, Severity, Sources as _};
 use crate::bundle::saved::SavedBundle;
 use crate::bundle::state::State;
 use crate::design::Defaults;
 use crate::design::{Lock, LockedDevice, Remedy};
-use crate::lock::Value;
+use crate::lock::deployed::Differences;
 use crate::lock::{
-    Price, is_recorded, merged, moves, of_bundle, planned, pruned, read_backwards, without_gone,
-    without_gone_networks, write,
+    merged, moves, of_bundle, planned, pruned, read_backwards, without_gone, without_gone_networks,
+    write,
 };
 use crate::project::{Disk, Target, targets};
-use crate::{Compilation, disk, lower, rules};
+use crate::{Compilation, disk, rules};
 
 #[derive(Args)]
 pub struct Arguments {
@@ -65,7 +68,11 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
 
     for target in &targets {
         let site = Site::new(target, &arguments.common)?;
-        let c = compile(target, &arguments.common)?;
+        let c = if arguments.from.is_some() {
+            compile(target, &arguments.common)?
+        } else {
+            site.compile()?
+        };
         if arguments.defaults {
             match upgrade_defaults(&site, c, arguments.dry_run)? {
                 0 => continue,
@@ -201,7 +208,8 @@ fn recover(c: &Compilation, folder: &Path) -> Result<Lock, String> {
     let name = folder.display();
     let has_assignments = |path: &str| {
         ["plan.json", "network/cables.csv", "network/addresses.csv"].contains(&path)
-            || path.starts_with("network/switches/")
+            || BundlePath(path).is_switch_configuration()
+            || BundlePath(path).is_in(Folder::Rails)
     };
 
     let saved = SavedBundle::open(folder);
@@ -260,9 +268,9 @@ fn device_summary(lock: &Lock) -> String {
 
 /// A design and the path of its lock file.
 pub struct Site<'a> {
-    target: &'a Target,
-    common: &'a CompileArgs,
-    path: String,
+    pub target: &'a Target,
+    pub common: &'a CompileArgs,
+    pub path: String,
 }
 
 impl<'a> Site<'a> {
@@ -279,7 +287,7 @@ impl<'a> Site<'a> {
 
     /// Returns whether parameters are overridden without `--lock`. Such one-off builds must not
     /// change the default lock file.
-    fn has_overrides(&self) -> bool {
+    pub fn has_overrides(&self) -> bool {
         let CompileArgs { lock, set, params, .. } = self.common;
         lock.is_none() && !(set.is_empty() && params.is_empty())
     }
@@ -301,73 +309,50 @@ impl<'a> Site<'a> {
         super::options::require_lock(&self.path, c)
     }
 
-    /// Fails if a locked bundle would be renumbered because the lock file, or part of it, is gone.
-    pub fn check_not_lost(&self, dir: &Path, c: &Compilation) -> Result<(), String> {
-        let (lock, bundle) = (&c.design.lock, Disk { root: dir.to_owned() });
-        if !State::read(dir).locked || lock.exists && self.has_overrides() {
-            return Ok(());
-        }
-        self.check_rails_not_lost(dir, c)?;
-        if is_recorded(lock, planned(&c.design, &c.topology))
-            || lower::network::is_cabled_as(c, &bundle)
+    /// Compiles the design. The rails that an older lock only implies come from the bundle, if the
+    /// design has been edited since.
+    pub fn compile(&self) -> Result<Compilation, String> {
+        let c = compile(self.target, self.common)?;
+        let lock = &c.design.lock;
+        if !lock.predates_rails()
+            || !lock.faults.is_empty()
+            || !is_complete(&c)
+            || !c.topology.is_complete()
+            || c.topology.rails.locked(&c.design).is_empty()
         {
-            return Ok(());
+            return Ok(c);
         }
-        let previous = read_bundle(c, dir).map_err(|error| {
-            format!(
-                "the bundle was built with a lock file, but its assignments cannot be checked: \
-                {error}. Nothing was written. Restore the lock file from Git. If the cluster is \
-                not deployed, delete the bundle instead"
-            )
-        })?;
-        let mut moved = moves(&previous, &planned_lock(c));
-        // A value that is in the lock file was changed on purpose, with `aic replan`.
-        moved.retain(|change| {
-            lock.get(&change.path).is_none_or(|device| match &change.value {
-                Value::Address(key) => !device.addresses.contains_key(key),
-                Value::Cable(port) => !change.is_trunk() && !device.cables.contains_key(port),
-                _ => false,
-            })
-        });
-        let Some(first) = moved.first() else { return Ok(()) };
-        let state = if lock.exists {
-            format!("lacks entries for `{}`", first.path)
-        } else {
-            "is missing".to_owned()
-        };
-        let dir = dir.to_string_lossy();
-        let [entry, dir] = [&*self.target.entry, &dir].map(crate::base::escape::shell_word);
-        Err(format!(
-            "{dir} was built with a lock file, but {} {state}: {}. Nothing was written. Restore \
-            the lock file from Git, or run `aic lock --from {dir} {entry}`. If the cluster is not \
-            deployed, delete {dir} instead",
-            self.path,
-            Price::of(&moved)
-        ))
+
+        let out = &self.target.out;
+        let found = Differences::between(&Disk { root: out.clone() }, &c.design, &c.topology)
+            .map_err(|error| format!("{}/{error}", out.display()))?;
+        if found.rails.is_empty() {
+            return Ok(c);
+        }
+        self.with_lock(&Lock { rails: found.deployed_rails, ..Lock::clone(lock) })
     }
 
-    /// Fails if a rail would get other blocks or names because its line is gone.
-    fn check_rails_not_lost(&self, dir: &Path, c: &Compilation) -> Result<(), String> {
-        let mut unlocked = c.topology.rails.locked(&c.design).networks;
-        unlocked.retain(|path, _| !c.design.lock.rails.networks.contains_key(path));
-        if unlocked.is_empty() {
-            return Ok(());
+    /// The command that writes this lock file, from a bundle or from the default one.
+    pub fn lock_command(&self, from: Option<&Path>) -> String {
+        let mut words = vec!["aic".to_owned(), "lock".to_owned()];
+        let mut option =
+            |name: &str, value: &str| words.extend([name.into(), shell_word(value).into()]);
+
+        let CompileArgs { lock, set, params, .. } = self.common;
+        from.inspect(|dir| option("--from", &dir.to_string_lossy()));
+        params.iter().for_each(|file| option("--params", &file.to_string_lossy()));
+        set.iter().for_each(|pair| option("--set", pair));
+        if lock.is_some() || self.has_overrides() {
+            option("--lock", &self.path);
         }
 
-        // The caller reports a bundle that it needs and cannot read.
-        let Ok(previous) = read_bundle(c, dir) else { return Ok(()) };
-        for (path, new) in unlocked {
-            if previous.rails.networks.get(&path).is_some_and(|old| *old != new) {
-                return Err(format!(
-                    "{dir} was built with a lock file, but {} lacks network `{path}`, whose pods \
-                    would get other addresses or names. Nothing was written. Restore the lock file \
-                    from Git, or run `aic lock --from {dir}`",
-                    self.path,
-                    dir = dir.display()
-                ));
-            }
-        }
-        Ok(())
+        let (entry, here) = (
+            self.target.disk.root.join(&self.target.entry),
+            std::env::current_dir().unwrap_or_default(),
+        );
+        let entry = entry.strip_prefix(here).or(entry.strip_prefix(".")).unwrap_or(&entry);
+        words.push(shell_word(&entry.to_string_lossy()).into());
+        words.join(" ")
     }
 
     /// Prints the errors that prevent writing the lock file.
@@ -406,54 +391,4 @@ impl<'a> Site<'a> {
         }
         Ok(!is_outdated)
     }
-}
-
-/// Returns a warning if a build without a lock file changes assignments in the previous bundle.
-pub fn unlocked_moves_warning(dir: &Path, c: &Compilation) -> Option<String> {
-    if !is_bundle(dir) {
-        return None;
-    }
-    if c.design.lock.exists {
-        return derived_blocks_warning(dir, c);
-    }
-
-    let moved = match read_bundle(c, dir) {
-        Ok(previous) => moves(&previous, &planned_lock(c)),
-        Err(error) => {
-            return Some(format!("warning: the previous assignments were not checked: {error}"));
-        }
-    };
-    (!moved.is_empty()).then(|| {
-        format!(
-            "this plan differs from the previous bundle in {}: {}. If that cluster is deployed, \
-            restore the previous bundle or rebuild the previous design, then run `aic lock` to \
-            preserve its assignments",
-            dir.display(),
-            Price::of(&moved)
-        )
-    })
-}
-
-/// An older lock does not say which of its hosts used the rails, so an edit can mislead the plan.
-fn derived_blocks_warning(dir: &Path, c: &Compilation) -> Option<String> {
-    if !c.design.lock.predates_rails() {
-        return None;
-    }
-    let text = Disk { root: dir.to_owned() }.read("kubernetes/rails/ippools.yaml")?;
-    let deployed: Vec<serde_json::Value> = serde_saphyr::from_multiple(&text).ok()?;
-
-    for (id, pods) in &c.topology.rails.networks {
-        let network = &c.design.networks[*id];
-        let old = deployed.iter().find(|pool| pool["spec"]["subnet"] == network.cidr.to_string());
-        if let (Some(old), Some(blocks)) = (old, &pods.blocks)
-            && old["spec"]["perNodeBlockSize"] != blocks.size
-        {
-            return Some(format!(
-                "warning: the previous bundle has another block size on network `{}`. To keep it, \
-                restore the lock file, and build the deployed design once before you change it",
-                network.name
-            ));
-        }
-    }
-    None
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::lock::{Site, is_complete, planned_lock};
-use super::options::{compile, single_target};
+use super::options::single_target;
 use super::{CompileArgs, print_line};
 use crate::Compilation;
 use crate::design::{Lock, LockFault, Remedy, replan};
@@ -50,7 +50,7 @@ impl Arguments {
 pub fn run(arguments: &Arguments) -> Result<i32, String> {
     let target = single_target(arguments.design.as_deref())?;
     let site = Site::new(&target, &arguments.common)?;
-    let mut c = compile(&target, &arguments.common)?;
+    let mut c = site.compile()?;
     site.must_exist(&c)?;
     if c.design.lock.predates_rails() && c.design.lock.faults.is_empty() {
         // The rails that an older lock implies must not change with the hosts that are released.

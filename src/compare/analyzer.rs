@@ -373,7 +373,8 @@ impl ImpactAnalyzer<'_> {
             return Ok(());
         }
 
-        let differences = machines::Differences::new(self.old, [self.before, self.after])?;
+        let differences =
+            machines::Differences::new([self.old, self.new], [self.before, self.after])?;
         for pair in machines::pairs(self.before, self.after) {
             let mut fields = differences.of(pair);
             fields.retain(|field| {

@@ -97,14 +97,18 @@ impl Plan {
 pub(super) struct Differences<'a> {
     before: &'a Plan,
     after: &'a Plan,
-    /// The install plan of a bundle before 0.6.0, whose plan has no drivers.
+    /// The install plan of a bundle before 0.6.0, whose plan has no parts and no drivers.
     old_install: Value,
+    /// The new install plan, if the old one is needed.
+    new_install: Value,
 }
 
 impl<'a> Differences<'a> {
-    pub fn new(old: &Side, [before, after]: [&'a Plan; 2]) -> Result<Self, String> {
-        let old_install = if before.machines.is_empty() { old.json(PATH)? } else { Value::Null };
-        Ok(Self { before, after, old_install })
+    pub fn new([old, new]: [&Side; 2], [before, after]: [&'a Plan; 2]) -> Result<Self, String> {
+        let read = |side: &Side| {
+            if before.machines.is_empty() { side.json(PATH) } else { Ok(Value::Null) }
+        };
+        Ok(Self { before, after, old_install: read(old)?, new_install: read(new)? })
     }
 
     /// What someone must change in or around a machine. A value that a plan lacks is not compared.
@@ -126,7 +130,24 @@ impl<'a> Differences<'a> {
                     compare(name, Some(old), Some(new));
                 }
             }
-            None => compare("gpus", self.before.gpu_model(old), self.after.gpu_model(new)),
+            None => {
+                compare("gpus", self.before.gpu_model(old), self.after.gpu_model(new));
+                compare("hardware", old.system.as_deref(), new.system.as_deref());
+
+                // A system can be edited under its name.
+                for (name, key) in
+                    [("GPU count", "gpus"), ("CPU threads", "threads"), ("usable memory", "memory")]
+                {
+                    let [from, to] = [(&self.old_install, old), (&self.new_install, new)].map(
+                        |(install, host)| {
+                            let system =
+                                host.system.as_ref().filter(|_| old.system == new.system)?;
+                            Some(install["hardware"][&host.pool][system].get(key)?.to_string())
+                        },
+                    );
+                    compare(name, from.as_deref(), to.as_deref());
+                }
+            }
         }
 
         compare(DRIVER, self.old_driver(old), machine.and_then(|own| own.host_driver.as_deref()));

@@ -97,6 +97,7 @@ pub struct Host {
     /// `None` in plans before 0.6.0, like `machine`.
     pub(super) path: Option<String>,
     pub(super) machine: Option<usize>,
+    pub(super) system: Option<String>,
     pub(super) bottom_u: Option<i64>,
     #[serde(default)]
     pub(super) roles: Vec<HostRole>,

@@ -1,6 +1,7 @@
 //! Reads assignments from a bundle, to create a lock file or recover a lost one.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -21,11 +22,23 @@ use crate::topology::{Tier, Topology, racks};
 /// # Errors
 /// Fails if a bundle file cannot be parsed, or is from a later release.
 pub fn of_bundle(design: &Design, bundle: &dyn Sources) -> Result<Lock, String> {
+    read(design, bundle).map(|(lock, _)| lock)
+}
+
+/// Also returns the node address of each host, by name. Plans before 0.4.0 have none.
+pub(super) fn read(
+    design: &Design,
+    bundle: &dyn Sources,
+) -> Result<(Lock, BTreeMap<String, IpAddr>), String> {
     let mut builder = LockBuilder::new(design, json::<Map>(bundle, "aic.map.json")?.renamed);
     let plan: Plan = json(bundle, "plan.json")?;
     let defaults = plan.generation()?;
 
-    let rails = plan.rails();
+    let mut rails = plan.rails();
+    if rails.is_empty() && defaults < Defaults::GROWING_RAILS {
+        rails = super::bundled_rails::read(&|path| read_file(bundle, path), &plan.pools())?;
+    }
+
     let Plan { hosts, appliances, .. } = plan;
     hosts.iter().chain(&appliances).for_each(|host| builder.host(host));
     rows(bundle, "network/cables.csv", |row| builder.cable(row))?;
@@ -33,7 +46,8 @@ pub fn of_bundle(design: &Design, bundle: &dyn Sources) -> Result<Lock, String> 
     builder.configurations(bundle)?;
 
     let defaults = (!hosts.is_empty()).then_some(defaults);
-    Ok(Lock { defaults, rails, ..Lock::of(builder.devices) })
+    let nodes = hosts.into_iter().filter_map(|host| Some((host.name, host.address?))).into_map();
+    Ok((Lock { defaults, rails, ..Lock::of(builder.devices) }, nodes))
 }
 
 /// Maps the names of renamed hosts and switches to their paths. The bundle stores this map so that
@@ -113,6 +127,19 @@ impl Default for Plan {
 impl Plan {
     const FORMAT: u32 = 1;
 
+    /// The name of each pool, and the system of its first host.
+    fn pools(&self) -> Vec<[&str; 2]> {
+        let mut pools: Vec<[&str; 2]> = Vec::new();
+        for host in &self.hosts {
+            if let Some(pool) =
+                host.pool.as_deref().filter(|own| pools.iter().all(|[name, _]| name != own))
+            {
+                pools.push([pool, &host.system]);
+            }
+        }
+        pools
+    }
+
     fn rails(&self) -> LockedRails {
         let mut rails = LockedRails::default();
         for network in &self.rail_networks {
@@ -150,6 +177,10 @@ impl Plan {
 #[derive(Deserialize)]
 struct Host {
     name: String,
+    pool: Option<String>,
+    #[serde(default)]
+    system: String,
+    address: Option<IpAddr>,
     bottom_u: Option<i64>,
     height_u: Option<i64>,
 }

@@ -5,7 +5,10 @@
 //! whole, so Git branches that add devices merge without conflicts.
 
 mod bundle;
+mod bundled_rails;
 mod clashes;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) mod deployed;
 mod edit;
 mod moves;
 mod plan;

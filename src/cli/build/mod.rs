@@ -1,6 +1,6 @@
 //! `aic build`.
 
-mod addresses;
+mod guard;
 mod nics;
 mod summary;
 
@@ -14,7 +14,6 @@ use super::check::{exit_code, report, report_failure, verdict};
 use super::options::check;
 use super::sides::load_bundle;
 use super::{CompileArgs, lock, print_json, print_line, print_with, progress};
-use crate::base::parallel;
 use crate::bundle::{Part, has_mode};
 use crate::compare::report::text;
 use crate::compare::{Side, compare_for_report};
@@ -23,6 +22,7 @@ use crate::lower::Artifacts;
 use crate::project::{self, Target};
 use crate::rules::{levels::Levels, pipeline::Stage};
 use crate::{Compilation, bundle, disk, lower};
+use guard::Guard;
 use summary::summary;
 
 #[derive(Args)]
@@ -98,7 +98,7 @@ fn finish(
         let dir = output_dir(arguments, target, compilations.len() > 1);
         let files = files_for(&dir, artifacts, compilation, arguments)?;
         stale |= !(update_lock(target, compilation, arguments)?
-            && write_or_check(&dir, files, compilation, arguments)?);
+            && write_or_check(target, &dir, files, compilation, arguments)?);
     }
 
     // The process ends here, and freeing a large plan takes time.
@@ -131,22 +131,12 @@ fn check_target(
         nics::import_macs(&target, &previous.root, common)?;
     }
 
-    let (previous_plan, checked) = parallel::join(
-        is_writing && addresses::has_large_plan(&previous.root),
-        || is_writing.then(|| addresses::read_plan(&previous.root)),
-        || check(&target.disk, &target, common),
-    );
-    let mut checked = checked?;
+    let mut checked = check(&target.disk, &target, common)?;
 
     let c = &mut checked.compilation;
     if !c.has_errors() && arguments.emit.is_none() {
         if !arguments.check {
-            lock::Site::new(&target, common)?.check_not_lost(&previous.root, c)?;
-            if let Some(plan) = previous_plan
-                && let Some(warning) = addresses::warning(&previous.root, plan, c)
-            {
-                eprintln!("{warning}");
-            }
+            Guard { site: lock::Site::new(&target, common)?, dir: &previous.root, c }.check()?;
         }
         if bundle::claims::retain(c, &previous) {
             checked.bundle = None;
@@ -229,6 +219,7 @@ fn files_for(
 
 /// Writes or checks a bundle. Returns whether the bundle on disk is now up to date.
 fn write_or_check(
+    target: &Target,
     dir: &Path,
     files: bundle::Files,
     compilation: &Compilation,
@@ -241,15 +232,11 @@ fn write_or_check(
         return Ok(stale.is_none());
     }
     let progress = progress::begin("writing the bundle");
-    let warn_of_moves = |replaced: &[&str]| {
-        let is_table = |path: &&str| ["network/cables.csv", "network/addresses.csv"].contains(path);
-        if arguments.common.shows_status() && replaced.iter().any(is_table) {
-            lock::unlocked_moves_warning(dir, compilation).inspect(|text| eprintln!("{text}"));
-        }
-    };
+    let guard = Guard { site: lock::Site::new(target, &arguments.common)?, dir, c: compilation };
+    let before_replace = |replaced: &[&str]| guard.before_replacing(replaced);
     let warn = |warning| eprintln!("warning: {warning}");
     let written =
-        bundle::write::write_and_warn(dir, &files, &part, compilation, warn_of_moves, warn)?;
+        bundle::write::write_and_warn(dir, &files, &part, compilation, before_replace, warn)?;
     drop(progress);
     if arguments.common.shows_status() {
         print_line(&summary(compilation, dir, written, files.len()))?;
