@@ -541,13 +541,39 @@ fn read_lock(
         Err(missing) if missing.absent => return (Arc::default(), None),
         Err(missing) => return (Arc::new(lock::unreadable(missing.why)), None),
     };
+
+    let subjects = std::cell::OnceCell::new();
+    let is_declared = |subject: &str| {
+        let all = subjects.get_or_init(|| lock_subjects(lang));
+        // Planned switches and PDUs exist as long as their fabric or rack.
+        let owner = subject.rsplit_once('.').map(|(owner, part)| {
+            format!("{}:{owner}", if part.starts_with("pdu") { "rack" } else { "fabric" })
+        });
+        all.contains(subject) || owner.is_some_and(|owner| all.contains(&owner))
+    };
+
     let lock = match before.filter(|before| {
         before.file == file && (Arc::ptr_eq(&before.text, &text) || before.text == text)
     }) {
         Some(before) => before.lock.clone(),
-        None => Arc::new(lock::read_lines(file, &text)),
+        None => Arc::new(lock::read_lines(file, &text, &is_declared)),
     };
-    (lock.clone(), Some(ParsedLock { file, text, lock }))
+
+    // A lock with conflicts depends on the design, so it cannot be reused.
+    (lock.clone(), subjects.get().is_none().then_some(ParsedLock { file, text, lock }))
+}
+
+/// The declarations as a lock file names them: the path of a host, or else `KIND:PATH`.
+fn lock_subjects(lang: &Lang<'_>) -> rustc_hash::FxHashSet<String> {
+    let mut subjects = rustc_hash::FxHashSet::default();
+    for kind in ["host", "switch", "rack", "fabric", "network", "pool"] {
+        subjects.extend(lang.objects_of(kind).iter().map(|own| match kind {
+            "host" | "switch" => own.path.clone(),
+            "pool" => format!("pool:{}", own.hyphenated),
+            _ => format!("{kind}:{}", own.path),
+        }));
+    }
+    subjects
 }
 
 /// Assigns MAC addresses to host ports from the table next to the entry file. Errors in the table

@@ -188,6 +188,17 @@ fn resolve_duplicates(site: &Site, c: &Compilation) -> Result<Lock, String> {
         first
             .things
             .extend(last.things.into_iter().filter(|(path, _)| extra_moves.get(path) > Some(&0)));
+
+        if first.rails != last.rails {
+            let other = Lock { rails: last.rails, ..first.clone() };
+            let errors = |lock| {
+                site.with_lock(lock)
+                    .map(|c| [Severity::Error, Severity::Warning].map(|severity| c.count(severity)))
+            };
+            if errors(&other)? < errors(&first)? {
+                return Ok(other);
+            }
+        }
     }
     Ok(first)
 }
@@ -384,7 +395,8 @@ impl<'a> Site<'a> {
             if c.design.lock.predates_rails() {
                 lock.rails = Default::default();
             }
-            self.target.disk.read(&self.path) != Some(write(&lock))
+            let text = self.target.disk.read(&self.path).unwrap_or_default();
+            text.lines().map(str::trim).filter(|line| !line.is_empty()).ne(write(&lock).lines())
         });
         if is_outdated {
             eprintln!("{} is out of date; run `aic build` to update it", self.path);

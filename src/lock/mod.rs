@@ -7,6 +7,7 @@
 mod bundle;
 mod bundled_rails;
 mod clashes;
+mod conflicts;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod deployed;
 mod edit;

@@ -61,7 +61,7 @@ pub(super) fn read(line: &str, at: Span, lock: &mut Lock) {
             Err(Fault::Conflict) => lock.faults.push(LockFault {
                 at: vec![at],
                 message: format!("`{token}` conflicts with an earlier line for `{subject}`"),
-                mend: Remedy::ByHand("keep only the line that matches the deployed cluster"),
+                mend: Remedy::Choose,
             }),
         }
     }

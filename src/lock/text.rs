@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 
+use super::conflicts::{self, IsDeclared};
 use super::{Clash, clashes, merge_device, rails};
 use crate::base::compact::IntoMap as _;
 use crate::base::names::in_numbers;
@@ -94,7 +95,7 @@ fn format_plug(plug: &Plug) -> String {
 
 /// Parses a lock file. Records invalid lines in `faults`, and reads both sides of merge conflicts.
 pub fn read(file: FileId, text: &str) -> Lock {
-    let mut lock = read_lines(file, text);
+    let mut lock = read_lines(file, text, &|_| true);
     lock.faults.extend(clash_faults(&lock));
     lock
 }
@@ -105,19 +106,14 @@ pub(crate) fn clash_faults(lock: &Lock) -> Vec<LockFault> {
 }
 
 /// Like [`read`], but without [`clash_faults`].
-pub(crate) fn read_lines(file: FileId, text: &str) -> Lock {
+pub(crate) fn read_lines(file: FileId, text: &str, is_declared: IsDeclared<'_>) -> Lock {
     let mut lock = Lock { exists: true, ..Lock::default() };
-    let mut in_base = false;
-    let (mut start, mut entries) = (0, Vec::new());
-    for line in text.split_inclusive('\n') {
-        let at = Span { file, start, end: start + line.trim_end().len() as u32 };
-        start += line.len() as u32;
-        let line = line.trim();
-        match line.get(..7) {
-            Some("|||||||") => in_base = true,
-            Some("=======") => in_base = false,
-            Some("<<<<<<<" | ">>>>>>>") => {}
-            _ if in_base || line.is_empty() || line.starts_with("aic-lock ") => {
+    let lines = conflicts::resolve(file, text, is_declared);
+
+    let mut entries = Vec::new();
+    for (line, at) in lines.iter().map(|line| (&*line.text, line.at)) {
+        match line {
+            _ if line.starts_with("aic-lock ") => {
                 check_header(line, at, &mut lock);
             }
             _ if rails::is_entry(line) => rails::read(line, at, &mut lock),
@@ -133,12 +129,8 @@ pub(crate) fn read_lines(file: FileId, text: &str) -> Lock {
 
 /// Like [`read`], but the last line wins if a device has several lines.
 pub fn read_backwards(text: &str) -> Lock {
-    let swap_marker = |line| match str::get(line, ..7) {
-        Some("|||||||") => "=======",
-        Some("=======") if text.contains("\n|||||||") => "|||||||",
-        _ => line,
-    };
-    read(FileId(0), &text.lines().rev().map(swap_marker).collect::<Vec<_>>().join("\n"))
+    let lines = conflicts::resolve(FileId(0), text, &|_| true);
+    read(FileId(0), &Vec::from_iter(lines.into_iter().rev().map(|line| line.text)).join("\n"))
 }
 
 /// An empty or truncated file must not be mistaken for a cluster without hosts.
