@@ -161,9 +161,9 @@ pub const FACTS: &[Fact] = &[
     Fact::new(
         &["hosts/*/netplan.yaml", "hosts/*/nmstate.yaml"],
         "",
-        Impact::Drain,
-        "links go down while the network configuration is applied",
-        "https://netplan.readthedocs.io/en/stable/netplan-apply/",
+        Impact::Reboot,
+        "the playbook activates a new network configuration with a reboot",
+        "docs/install.md",
     ),
     Fact::new(
         &["MachineConfig", "PerformanceProfile", "KubeletConfig", "MachineConfigPool"],

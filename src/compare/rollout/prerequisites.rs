@@ -49,6 +49,11 @@ impl RequiredObject {
 }
 
 impl Prerequisites {
+    /// Whether the host files change again during the rollout, when they get MAC addresses.
+    pub(super) fn needs_mac_addresses(&self) -> bool {
+        !self.unnamed_ports.is_empty()
+    }
+
     /// The prerequisites that only the new bundle has.
     pub fn added([old, new]: [&Side; 2]) -> Self {
         let known = Vec::from_iter(RequiredObject::all(old).iter().map(RequiredObject::lookup));
@@ -88,8 +93,8 @@ impl Rollout<'_> {
         let Prerequisites { objects, storage, unnamed_ports } = &self.comparison.prerequisites;
         let mut task = Task::new("Prerequisites", &[]);
         task.ask_for(
-            "fill in the new rows of hosts/nics.csv, build again, and plan the rollout again. They \
-            name ports of:",
+            "fill in the new rows of hosts/nics.csv, build again, and continue with this plan. \
+            They name ports of:",
             self.staying.iter().filter_map(|host| unnamed_ports.get(&host.name).cloned()),
         );
         if !storage.is_empty() {

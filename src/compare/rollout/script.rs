@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use super::super::{ChangeKind, Comparison, Impact, Side};
 use super::{Action, Rollout, Task, losses};
-use crate::base::bundle_path::PLAN;
+use crate::base::bundle_path::{Area, PLAN};
 use crate::base::escape::shell_word;
 
 /// The script for the changes that lead to the bundle `new`.
@@ -73,10 +73,13 @@ fn arguments(text: &str, items: &[String]) -> String {
 
 /// Some small files that only the new bundle has in this form.
 fn sample_files<'a>(rollout: &Rollout<'a>) -> Vec<&'a str> {
-    let mut files = std::collections::BTreeSet::new();
+    let is_built_again = rollout.comparison.prerequisites.needs_mac_addresses();
+    let mut files = std::collections::BTreeSet::from_iter(is_built_again.then_some(PLAN));
     for (_, change) in &rollout.stages {
         let is_large = change.file.ends_with(".csv") || change.file == PLAN;
-        if change.what != ChangeKind::Removed && !is_large {
+        let can_change = is_built_again
+            && matches!(change.path().area(), Area::Hosts | Area::ControlPlane | Area::Cluster);
+        if change.what != ChangeKind::Removed && !is_large && !can_change {
             files.insert(change.file.as_str());
         }
     }
