@@ -9,9 +9,14 @@ fn main() {
     // The parser limits nesting depth. A large stack makes recursion up to that limit safe on every
     // platform.
     let run = || std::process::exit(aic::cli::main());
-    let thread = std::thread::Builder::new().stack_size(512 << 20).spawn(run);
-    match thread.map(std::thread::JoinHandle::join) {
-        Ok(Ok(())) => {}
-        _ => std::process::exit(2),
+    let start =
+        |mebibytes: usize| std::thread::Builder::new().stack_size(mebibytes << 20).spawn(run);
+
+    // With a limited address space, a smaller stack still serves ordinary designs.
+    match start(512).or_else(|_| start(32)) {
+        // The thread returns only after a panic, which has printed its message.
+        Ok(thread) => drop(thread.join()),
+        Err(error) => eprintln!("error: cannot start a thread: {error}; check `ulimit -v -u`"),
     }
+    std::process::exit(2);
 }

@@ -50,6 +50,9 @@ impl Lang<'_> {
             | (Type::Float, value @ Value::Float(_)) => value,
             (Type::Float, Value::Int(n)) => Value::Float(Rational::from_integer(n.into())),
             (Type::Int, Value::Float(number)) => self.convert_integer(number, span),
+            (Type::Amount, Value::Float(number)) if number.is_integer() => {
+                self.convert_integer(number, span)
+            }
             (Type::Quantity(Dimension::Ratio), Value::Int(n)) => {
                 numbers::fraction(Rational::from_integer(n.into()))
             }

@@ -183,8 +183,10 @@ impl Lang<'_> {
                 };
             }
         }
-        let is_literal =
-            matches!(ty, Type::Int | Type::Float | Type::Bool | Type::Quantity(_) | Type::Ip);
+        let is_literal = matches!(
+            ty,
+            Type::Int | Type::Float | Type::Bool | Type::Quantity(_) | Type::Amount | Type::Ip
+        );
         let Some(at) = is_literal.then(|| self.cell(&value)).flatten() else { return value };
         match literal(text, at) {
             Some(literal) => self.convert(self.eval(&literal, env, want), ty, at),
@@ -296,7 +298,16 @@ impl Lang<'_> {
     pub(super) fn cell_as_number(&self, value: Value, env: &Env) -> Value {
         let (Value::Text(text), Some(at)) = (&value, self.cell(&value)) else { return value };
         match literal(text, at) {
-            Some(literal) => self.eval(&literal, env, None),
+            // Some programs save every number of a column with a decimal point.
+            Some(literal) => match self.eval(&literal, env, None) {
+                Value::Float(number)
+                    if number.is_integer()
+                        && let Ok(n) = number.to_integer().try_into() =>
+                {
+                    Value::Int(n)
+                }
+                other => other,
+            },
             None => self.poison(error(format!("`{text}` is not a number"), at, cell_help(text))),
         }
     }

@@ -40,7 +40,7 @@ fn check(cx: &Context, report: &mut Report) {
     }
 }
 
-/// The scheduler's webhook refuses changes to these queues, so no bundle with one was ever applied.
+/// The scheduler creates these queues, and its webhook can refuse changes to them.
 fn reserved_name(cx: &Context, queue: &Queue) -> Option<Diagnostic> {
     let (cluster, name) = (&cx.design.cluster, queue.name.as_str());
     cx.design.scheduler().reserved_queues.contains(&name).then(|| {
@@ -49,6 +49,7 @@ fn reserved_name(cx: &Context, queue: &Queue) -> Option<Diagnostic> {
             .at(queue.at.head, "has the same name")
             .at(cluster.at.field("scheduler"), format!("scheduler = {scheduler}"))
             .help("rename the queue")
+            .since("0.6.0")
     })
 }
 
