@@ -49,13 +49,19 @@ impl Lang<'_> {
         Span { file, start: 0, end: text.len() as u32 }
     }
 
-    /// Reports each `--set` that names an unknown parameter.
-    pub(super) fn check_settings(&self) {
+    /// The names that `--set` accepts.
+    pub(crate) fn parameter_keys(&self) -> Vec<String> {
         let modules = self.modules.borrow().clone();
         let mut known: Vec<String> = Vec::new();
         for module in modules.iter().filter(|module| !module.std) {
             known.extend(module.parameters().iter().map(|name| module.key(name)));
         }
+        known
+    }
+
+    /// Reports each `--set` that names an unknown parameter.
+    pub(super) fn check_settings(&self) {
+        let known = self.parameter_keys();
         for (name, text) in &self.options.set {
             if !known.contains(name) && !self.report.borrow_mut().is_full() {
                 let span = self.add_text(&format!("--set {name}"), text);

@@ -1,13 +1,13 @@
 //! `aic test`: runs a project's tests. A test is either a design with expected diagnostics in
 //! comments, or a TOML case with parameters and assertions.
 
-use std::collections::BTreeMap;
+mod cases;
+mod marks;
+
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use serde::Deserialize;
-use toml::de::{DeTable, DeValue};
 
 use super::options::options;
 use super::sides::load_bundle;
@@ -19,7 +19,8 @@ use crate::bundle::Part;
 use crate::compare::report::text;
 use crate::compare::{Side, compare_for_report};
 use crate::project::{self, Target};
-use crate::{Compilation, bundle, disk, lower};
+use crate::{Compilation, bundle, disk, lower, rules};
+use cases::Case;
 
 #[derive(Args)]
 pub struct Arguments {
@@ -33,66 +34,6 @@ pub struct Arguments {
     junit: Option<PathBuf>,
     #[command(flatten)]
     common: CompileArgs,
-}
-
-/// A TOML file of test cases.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Table {
-    /// The entry file.
-    #[serde(default = "entry")]
-    design: String,
-    #[serde(default)]
-    case: Vec<Row>,
-}
-
-fn entry() -> String {
-    "cluster.aic".into()
-}
-
-#[derive(Clone, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Row {
-    name: String,
-    /// Only validates the key, because serde loses the digits of numbers.
-    #[serde(default, rename = "set")]
-    _set: toml::Table,
-    /// Parameter overrides.
-    #[serde(skip)]
-    settings: Vec<(String, String)>,
-    /// The exact set of expected diagnostic codes.
-    #[serde(default)]
-    expect: Vec<String>,
-    /// Expressions that must be true.
-    #[serde(default)]
-    assert: Vec<String>,
-    /// The part of the bundle to compare with the accepted snapshot.
-    #[serde(default)]
-    snapshot: Option<Snapshot>,
-}
-
-#[derive(Clone, Deserialize)]
-#[serde(untagged, expecting = "`snapshot` must be `true`, `false` or a list of bundle paths")]
-enum Snapshot {
-    Whole(bool),
-    Paths(Vec<String>),
-}
-
-impl Row {
-    fn snapshot(&self) -> Option<Part> {
-        match self.snapshot.as_ref()? {
-            Snapshot::Whole(is_set) => is_set.then(Part::default),
-            Snapshot::Paths(paths) => (!paths.is_empty()).then(|| Part::new(paths)),
-        }
-    }
-}
-
-struct Case {
-    name: String,
-    design: String,
-    row: Row,
-    /// Whether the expected diagnostics come from `//~` comments in the design.
-    marked: bool,
 }
 
 pub struct Outcome {
@@ -121,7 +62,9 @@ pub fn outcomes(
 ) -> Result<Vec<Outcome>, String> {
     let sites = project::targets(None)?;
     let folder = sites[0].disk.root.join("tests");
-    let cases = if folder.exists() { cases(&folder, filter)? } else { Vec::new() };
+    let mut cases = cases::find(&sites[0].disk.root)?;
+    cases.retain(|case| filter.is_none_or(|filter| case.name.contains(filter)));
+
     let started = Instant::now();
     let outcomes = parallel::each(&cases, 2, |case| {
         let site = sites.iter().find(|site| site.entry == case.design).unwrap_or(&sites[0]);
@@ -142,11 +85,18 @@ pub fn outcomes(
 fn remove_unused_snapshots(folder: &Path, cases: &[Case], accept: bool) -> Result<(), String> {
     let used = cases.iter().filter(|case| case.row.snapshot().is_some());
     let used = Vec::from_iter(used.map(|case| folder.join(&case.name)));
-    let tables = paths_in(folder).unwrap_or_default();
-    for snapshot in tables.iter().flat_map(|table| paths_in(table).unwrap_or_default()) {
-        if used.contains(&snapshot) || !snapshot.join(".aic-files").is_file() {
+    let mut pending = paths_in(folder).unwrap_or_default();
+    while let Some(snapshot) = pending.pop() {
+        if used.contains(&snapshot) || snapshot.is_symlink() {
             continue;
         }
+        if !snapshot.join(".aic-files").is_file()
+            || used.iter().any(|inner| inner.starts_with(&snapshot))
+        {
+            pending.extend(paths_in(&snapshot).unwrap_or_default());
+            continue;
+        }
+
         if accept {
             std::fs::remove_dir_all(&snapshot).map_err(super::path_error(&snapshot))?;
         } else {
@@ -184,52 +134,6 @@ fn print_outcome(outcome: &Outcome, quiet: bool) -> Result<(), String> {
     }
 }
 
-/// Returns the cases in `folder` whose names contain `filter`.
-fn cases(folder: &Path, filter: Option<&str>) -> Result<Vec<Case>, String> {
-    let mut out = Vec::new();
-    for file in paths_in(folder)? {
-        match file.extension().and_then(|extension| extension.to_str()) {
-            Some("aic") => out.push(marked_case(&file)),
-            Some("toml") => out.extend(listed_cases(&file)?),
-            _ => {}
-        }
-    }
-    out.retain(|case| filter.is_none_or(|filter| case.name.contains(filter)));
-    Ok(out)
-}
-
-fn stem(file: &Path) -> String {
-    file.file_stem().unwrap_or_default().to_string_lossy().into_owned()
-}
-
-/// Creates the case for a design with `//~` comments.
-fn marked_case(file: &Path) -> Case {
-    let name = stem(file);
-    Case { design: format!("tests/{name}.aic"), name, row: Row::default(), marked: true }
-}
-
-/// Reads the cases in a TOML file.
-fn listed_cases(file: &Path) -> Result<Vec<Case>, String> {
-    let text = disk::read(file)?;
-    let in_file = |error| format!("{}: {error}", file.display());
-    let mut table: Table = toml::from_str(&text).map_err(in_file)?;
-
-    let written = DeValue::Table(DeTable::parse(&text).map_err(in_file)?.into_inner());
-    for (at, row) in table.case.iter_mut().enumerate() {
-        let set = written["case"].get_ref()[at].get_ref().get("set");
-        if let Some(set) = set.and_then(|set| set.get_ref().as_table()) {
-            project::flatten("", set, &mut row.settings);
-        }
-    }
-    let cases = table.case.into_iter().map(|row| Case {
-        name: format!("{}/{}", stem(file), row.name),
-        design: table.design.clone(),
-        row,
-        marked: false,
-    });
-    Ok(cases.collect())
-}
-
 /// Runs a case and returns its failure message, if any.
 fn run_case(
     case: &Case,
@@ -240,7 +144,11 @@ fn run_case(
     let compilation = compile_case(case, project, common)?;
     let mut failures = wrong_diagnostics(case, &compilation);
     failures.extend(failed_assertions(&case.row.assert, &compilation.answers));
-    if let Some(part) = case.row.snapshot().filter(|_| !compilation.has_errors()) {
+    if case.row.snapshot().is_some() && compilation.has_errors() {
+        failures.push(
+            "the snapshot cannot be compared, because a design with errors has no bundle".into(),
+        );
+    } else if let Some(part) = case.row.snapshot() {
         let folder = project.disk.root.join("tests/snapshots").join(&case.name);
         failures.extend(snapshot(&folder, &part, &compilation, accept)?);
     }
@@ -259,11 +167,10 @@ fn compile_case(
     }
     if case.design != project.entry && project.params.is_some() {
         // A test design need not import the modules that the site's parameter file sets.
-        let found = crate::compile(&project.disk, &case.design, options.clone()).diagnostics;
-        let is_unknown =
-            |name| found.iter().any(|d| d.message == format!("unknown parameter `{name}`"));
+        let known = crate::lang::Lang::read(&project.disk, &case.design, Default::default(), false)
+            .parameter_keys();
         let of_site = project.parameters(&project.disk)?;
-        options.set.retain(|pair| !(of_site.contains(pair) && is_unknown(pair.0.clone())));
+        options.set.retain(|pair| !of_site.contains(pair) || known.contains(&pair.0));
     }
     options.set.extend_from_slice(&case.row.settings);
     options.ask.clone_from(&case.row.assert);
@@ -273,7 +180,7 @@ fn compile_case(
 
 fn wrong_diagnostics(case: &Case, c: &Compilation) -> Vec<String> {
     if case.marked {
-        check_marks(c, &case.design)
+        marks::check(c, &case.design)
     } else {
         check_expected_codes(c, &case.row.expect)
     }
@@ -286,7 +193,11 @@ fn failed_assertions(assertions: &[String], answers: &[Option<String>]) -> Vec<S
             .and_then(|operand| Some(format!(": {operand} is {}", operands.next()?.as_ref()?)));
         Some(failed_assertion(result)? + &actual.unwrap_or_default())
     };
-    assertions.iter().zip(answers).filter_map(describe).collect()
+    assertions
+        .iter()
+        .zip(answers.iter().chain(std::iter::repeat(&None)))
+        .filter_map(describe)
+        .collect()
 }
 
 fn failed_assertion((assertion, answer): (&String, &Option<String>)) -> Option<String> {
@@ -297,60 +208,14 @@ fn failed_assertion((assertion, answer): (&String, &Option<String>)) -> Option<S
     }
 }
 
-/// Compares diagnostics with the `//~` comments and returns the unexpected and missing diagnostics.
-/// Unexpected advice is allowed.
-fn check_marks(c: &Compilation, design: &str) -> Vec<String> {
-    let source = c.sources.iter().map(|(_, source)| source).find(|source| source.name == design);
-    let mut marks = marks(source.map_or("", |source| &source.text));
-    let mut failures = Vec::new();
-    for diagnostic in &c.diagnostics {
-        let line = line_of(diagnostic, c, design);
-        if !take_mark(&mut marks, diagnostic, line) && diagnostic.severity != Severity::Advice {
-            failures.push(format!("line {line}: {} {}", diagnostic.code, diagnostic.message));
-        }
-    }
-    failures.extend(unmatched_marks(marks));
-    failures
-}
-
-/// Consumes a mark for the diagnostic on `line` and returns whether there was one. Each mark
-/// matches one diagnostic.
-fn take_mark(marks: &mut Marks, diagnostic: &Diagnostic, line: usize) -> bool {
-    let Some(left) = marks.get_mut(&(line, diagnostic.code)) else { return false };
-    let is_left = *left > 0;
-    *left = left.saturating_sub(1);
-    is_left
-}
-
-/// Describes the marks that no diagnostic matched.
-fn unmatched_marks(marks: Marks) -> impl Iterator<Item = String> {
-    let left = marks.into_iter().filter(|(_, left)| *left > 0);
-    left.map(|((line, code), _)| format!("line {line}: expected {code}, but it was not reported"))
-}
-
-/// The expected number of diagnostics per line and code.
-type Marks<'a> = BTreeMap<(usize, &'a str), usize>;
-
-/// Parses end-of-line marks such as `//~ AIC0401`.
-fn marks(text: &str) -> Marks<'_> {
-    let mut out = BTreeMap::new();
-    for (line, number) in text.lines().zip(1..) {
-        let codes = line.split_once("//~").map_or("", |(_, codes)| codes).split([' ', ',']);
-        for code in codes.filter(|code| code.starts_with("AIC")) {
-            *out.entry((number, code)).or_default() += 1;
-        }
-    }
-    out
-}
-
-/// Returns a diagnostic's line in `design`, or 0 if it is in another file.
-fn line_of(diagnostic: &Diagnostic, c: &Compilation, design: &str) -> usize {
-    let span = diagnostic.span().filter(|span| c.sources.get(span.file).name == design);
-    span.map_or(0, |span| c.sources.position(span.file, span.start).line)
-}
-
 /// Returns a failure for each unexpected diagnostic and each missing expected code.
 fn check_expected_codes(c: &Compilation, expected: &[String]) -> Vec<String> {
+    let expected: &Vec<String> = &match expected.iter().map(|word| marks::selector(word)).collect()
+    {
+        Ok(rules) => rules,
+        Err(reason) => return vec![reason],
+    };
+
     let unexpected = c.diagnostics.iter().filter(|diagnostic| !is_expected(diagnostic, expected));
     let missing = expected.iter().filter(|code| !raises(c, code));
     unexpected
@@ -361,11 +226,12 @@ fn check_expected_codes(c: &Compilation, expected: &[String]) -> Vec<String> {
 
 /// Returns whether the test allows a diagnostic. Advice is always allowed.
 fn is_expected(diagnostic: &Diagnostic, expected: &[String]) -> bool {
-    diagnostic.severity == Severity::Advice || expected.iter().any(|code| code == diagnostic.code)
+    diagnostic.severity == Severity::Advice
+        || expected.iter().any(|code| rules::selects(code, diagnostic))
 }
 
 fn raises(c: &Compilation, code: &str) -> bool {
-    c.diagnostics.iter().any(|diagnostic| diagnostic.code == code)
+    c.diagnostics.iter().any(|diagnostic| rules::selects(code, diagnostic))
 }
 
 /// Compares the bundle with its snapshot, or updates the snapshot if `accept` is set.
