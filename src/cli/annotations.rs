@@ -30,7 +30,7 @@ impl Locator<'_> {
 
     /// Converts a span to a SARIF physical location.
     fn location(self, span: Span) -> Value {
-        json!({ "artifactLocation": { "uri": self.path(span) }, "region": self.region(span) })
+        json!({ "artifactLocation": { "uri": uri(&self.path(span)) }, "region": self.region(span) })
     }
 
     fn positions(self, span: Span) -> [Position; 2] {
@@ -102,7 +102,7 @@ impl Finding {
 
     fn sarif(&self) -> Value {
         let region = json!({ "startLine": self.line });
-        let location = json!({ "artifactLocation": { "uri": self.path }, "region": region });
+        let location = json!({ "artifactLocation": { "uri": uri(&self.path) }, "region": region });
         json!({
             "ruleId": "loss",
             "level": if self.is_accepted { "note" } else { "error" },
@@ -238,4 +238,13 @@ pub fn in_repository(path: &Path) -> String {
     let base = repository_of(path).or_else(|| std::fs::canonicalize(".").ok()).unwrap_or_default();
     let absolute = std::fs::canonicalize(path).unwrap_or_default();
     absolute.strip_prefix(base).unwrap_or(path).to_string_lossy().replace('\\', "/")
+}
+
+/// SARIF locates a file with a relative URI.
+fn uri(path: &str) -> String {
+    use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
+    const ESCAPED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_').remove(b'~');
+    utf8_percent_encode(path, ESCAPED).to_string()
 }

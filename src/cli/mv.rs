@@ -50,11 +50,35 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     for (path, text) in &texts {
         disk::replace(&disk.root.join(path), text)?;
     }
+    for site in &sites {
+        warn_of_renamed_nodes(site, arguments)?;
+    }
+
     let names: Vec<String> = texts.into_keys().collect();
     print_line(&format!("renamed `{old}` to `{new}` in {}", list_of(&names, "and")))
 }
 
 type Site = (Target, Compilation);
+
+/// Only a lock file keeps the names of nodes. `site` is from before the rename.
+fn warn_of_renamed_nodes((target, before): &Site, arguments: &Arguments) -> Result<(), String> {
+    if before.design.lock.exists {
+        return Ok(());
+    }
+
+    let after = compile(&target.disk, target, arguments)?;
+    let names = rustc_hash::FxHashSet::from_iter(after.design.hosts.iter().map(|host| &host.name));
+    let renamed = before.design.hosts.iter().filter(|host| !names.contains(&host.name)).count();
+    if renamed > 0 {
+        eprintln!(
+            "warning: {} has no lock file, so this renames {}\n  help: if the cluster is deployed, \
+            undo the rename, run `aic lock`, and rename again",
+            target.entry,
+            crate::base::names::count_of(renamed, "node")
+        );
+    }
+    Ok(())
+}
 
 /// Compiles the selected design, then the project's other sites, which may share the declaration.
 fn sites(arguments: &Arguments) -> Result<Vec<Site>, String> {

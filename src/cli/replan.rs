@@ -11,7 +11,7 @@ use crate::Compilation;
 use crate::design::{Lock, LockFault, Remedy, replan};
 use crate::lock::{Move, Price, Value, clashes, is_below, merged, moved, moves, without};
 
-#[derive(Args)]
+#[derive(Args, Clone)]
 pub struct Arguments {
     /// Racks, hosts, fabrics or networks to replan, such as `compute` or `infra[2].cpu[0]`.
     #[arg(required_unless_present = "dry_run")]
@@ -31,6 +31,17 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    /// Removes the kind from paths such as `network.lan`, which `aic mv` accepts too.
+    fn with_plain_paths(&self, c: &Compilation) -> Self {
+        let mut plain = self.clone();
+        for path in plain.paths.iter_mut().filter(|path| require_locked(c, path).is_err()) {
+            if let Some(("rack" | "host" | "fabric" | "network", rest)) = path.split_once('.') {
+                *path = rest.to_owned();
+            }
+        }
+        plain
+    }
+
     fn selects(&self, device: &str) -> bool {
         self.paths.is_empty() || self.paths.iter().any(|path| is_below(device, path))
     }
@@ -61,6 +72,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     }
 
     let lock = c.design.lock.clone();
+    let arguments = &arguments.with_plain_paths(&c);
     arguments.paths.iter().try_for_each(|path| require_locked(&c, path))?;
     // Rewriting the lock file would hide its other errors.
     if !is_complete(&c) || lock.faults.iter().any(|error| !matches!(error.mend, Remedy::Replan(_)))

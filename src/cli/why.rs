@@ -148,7 +148,7 @@ fn print_origin(
     print_line(&format!("{}  ({path})", heading(path, &document.value, field, value)))?;
     let written = source_span(document, &pointer);
     if written.is_none() && !field.is_empty() {
-        print_line("  not set explicitly; derived from this declaration:")?;
+        print_line("  generated from this declaration:")?;
     }
     let mut seen = BTreeSet::new();
     print_chain(c, written.unwrap_or(document.span), 1, &mut seen)?;
@@ -211,9 +211,19 @@ fn get_field<'a>(value: &'a Value, field: &str) -> Option<(String, &'a Value)> {
     if field.starts_with('/') {
         return Some((field.to_owned(), value.pointer(field)?));
     }
-    parts_of(field).try_fold((String::new(), value), |(pointer, value), part| {
-        let (key, inner) = step(value, part)?;
-        Some((pointer + &pointed(&key), inner))
+    find_field(value, &Vec::from_iter(parts_of(field)))
+}
+
+/// A key such as `nvidia.com/gpu` takes several parts.
+fn find_field<'a>(value: &'a Value, parts: &[&str]) -> Option<(String, &'a Value)> {
+    if parts.is_empty() {
+        return Some((String::new(), value));
+    }
+
+    (1..=parts.len()).find_map(|length| {
+        let (key, inner) = step(value, &parts[..length].join("."))?;
+        let (rest, found) = find_field(inner, &parts[length..])?;
+        Some((pointed(&key) + &rest, found))
     })
 }
 
@@ -304,7 +314,25 @@ fn trace_lines(query: &str, artifacts: Artifacts, c: &Compilation) -> Vec<String
     let name = query.rsplit('.').next().unwrap_or(query);
     let texts = bundle::texts(bundle::render(artifacts, c), c);
     lines.extend(texts.iter().filter_map(|(path, text)| trace_text_file(path, text, name)));
+
+    let networks = c.design.networks.iter().filter(|network| is_part(&network.at.source, query));
+    let ranges = Vec::from_iter(networks.map(|network| network.cidr));
+    for (path, text) in &texts {
+        let is_listed = || lines.iter().any(|line| line.split(':').next() == Some(path));
+        if !ranges.is_empty() && has_address(text, &ranges) && !is_listed() {
+            lines.push(format!("{path}: addresses of the network"));
+        }
+    }
     lines
+}
+
+/// A network reaches the files of hosts and other declarations through its addresses.
+fn has_address(text: &str, ranges: &[ipnet::IpNet]) -> bool {
+    let words = text.split(|c: char| !c.is_ascii_hexdigit() && c != '.' && c != ':');
+    let mut addresses = words.filter_map(|word| {
+        word.parse::<std::net::IpAddr>().ok().or_else(|| word.split_once(':')?.0.parse().ok())
+    });
+    addresses.any(|address| ranges.iter().any(|range| range.contains(&address)))
 }
 
 /// Lists the objects generated from a declaration, with one line per file and kind.

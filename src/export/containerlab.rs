@@ -34,6 +34,8 @@ fn header(cluster: &str) -> String {
     format!(
         "# Ethernet fabrics of cluster {cluster}. Deploy with `containerlab deploy -t \
         fabric.clab.yaml`.\n# The switch configurations are in network/switches in the bundle.\n\
+        # Virtual switches have no breakout ports, so the lab numbers all links of a switch in\n\
+        # sequence. Rename ports such as swp1s0 in a configuration before you load it.\n\
         name: {cluster}\ntopology:\n  kinds:\n    nvidia_cumulusvx:\n      image: \
         vrnetlab/nvidia_cumulus-vx:5.16.1\n    sonic-vs:\n      image: docker-sonic-vs:latest\n    \
         linux:\n      image: alpine:3\n  nodes:\n"

@@ -10,6 +10,7 @@ use crate::base::compact::map_of;
 use crate::base::escape::free_cell;
 use crate::design::{CageGroup, Design, Fabric, Host, Rack, RackId, SwitchedLink};
 use crate::lower::network::ends;
+use crate::topology::links::{Group, Groups};
 use crate::topology::ports::{Cage, Mbps, PortName, Slot, gbps, mbps};
 use crate::topology::{End, LinkPlan, Medium, Switch, nics};
 
@@ -237,11 +238,18 @@ fn interfaces_and_cables(c: &Compilation) -> (Interfaces<'_>, String) {
         "side_a_device,side_a_type,side_a_name,side_b_device,side_b_type,side_b_name,type,status,\
         label,length,length_unit\n",
     );
-    for link in &c.topology.links {
+    let groups = Groups::new(&c.design, &c.topology);
+    for (link, group) in c.topology.links.iter().zip(&groups.of_link) {
         let ports = ends(c, link);
         interfaces.add_end(link, link.a, &ports[0]);
         interfaces.add_end(link, link.b, &ports[1]);
-        add_cable(&mut cables, &c.design.fabrics[link.fabric()], link, &ports);
+        add_cable(
+            &mut cables,
+            &c.design.fabrics[link.fabric()],
+            link,
+            &groups.all[*group as usize],
+            &ports,
+        );
     }
     (interfaces, cables)
 }
@@ -323,7 +331,13 @@ fn link_type(fabric: &Fabric) -> SwitchedLink {
     if fabric.is_infiniband() { SwitchedLink::Infiniband } else { SwitchedLink::Ethernet }
 }
 
-fn add_cable(out: &mut String, fabric: &Fabric, link: &LinkPlan, [a, b]: &[(String, String); 2]) {
+fn add_cable(
+    out: &mut String,
+    fabric: &Fabric,
+    link: &LinkPlan,
+    group: &Group,
+    [a, b]: &[(String, String); 2],
+) {
     let _ = writeln!(
         out,
         "{},dcim.interface,{},{},dcim.interface,{},{},planned,{}-{:04},{},m",
@@ -331,20 +345,26 @@ fn add_cable(out: &mut String, fabric: &Fabric, link: &LinkPlan, [a, b]: &[(Stri
         a.1,
         b.0,
         b.1,
-        cable_type(link.medium),
+        cable_type(group),
         fabric.name.to_uppercase(),
         link.cable,
         f64::from(link.centimetres) / 100.0
     );
 }
 
-/// The NetBox cable type slug of a medium.
-fn cable_type(medium: Medium) -> &'static str {
-    match medium {
+/// The NetBox cable type slug. It is empty for a fibre whose type is not known.
+fn cable_type(group: &Group) -> &'static str {
+    match group.medium {
         Medium::Dac => "dac-passive",
         Medium::Acc => "dac-active",
         Medium::Aoc => "aoc",
-        Medium::Fibre => "smf",
+        Medium::Fibre => {
+            match group.solution.and_then(|own| own.standard.cable.split(' ').next()) {
+                Some("OM4") => "mmf-om4",
+                Some("single-mode") => "smf",
+                _ => "",
+            }
+        }
         Medium::Copper => "cat6",
     }
 }

@@ -129,5 +129,34 @@ fn merge_list(base: &Value, items: &[Value], key: &str, field: Field) -> Result<
         merge_map(&mut value, item, field)?;
         merged.push(value);
     }
-    Ok(merged.into_iter().filter(|item| !item.is_null()).chain(rest).collect())
+
+    merged.retain(|item| !item.is_null());
+    merged.extend(rest);
+    if field.name == "env" {
+        keep_expansions(base, &mut merged);
+    }
+    Ok(merged.into())
+}
+
+/// Kubernetes expands only earlier variables. If the patch would prevent that, the variables keep
+/// their order, and the new ones follow.
+fn keep_expansions(base: &Value, variables: &mut Vec<Value>) {
+    use crate::base::compact::Order as _;
+
+    let position = |own: &Value| base.as_array()?.iter().position(|old| old["name"] == own["name"]);
+    let refers_to = |own: &Value, other: &Value| {
+        let reference = format!("$({})", other["name"].as_str().unwrap_or_default());
+        own["value"].as_str().is_some_and(|text| text.replace("$$", "").contains(&reference))
+    };
+    let unexpanded = |all: &[Value]| {
+        (0..all.len())
+            .filter(|at| all[at + 1..].iter().any(|later| refers_to(&all[*at], later)))
+            .count()
+    };
+
+    let mut in_order = variables.clone();
+    in_order.order_by_key(|own| position(own).unwrap_or(usize::MAX));
+    if unexpanded(&in_order) < unexpanded(variables) {
+        *variables = in_order;
+    }
 }
