@@ -412,6 +412,18 @@ fn references_and_rename_span_files() {
 }
 
 #[test]
+fn does_not_format_other_languages() {
+    let files =
+        [("cluster.aic", "let  a=1\n"), ("ci.yml", "jobs:\n  a:\n    b: 1\n"), ("p.toml", "a=1\n")];
+    let mut editor = Editor::open(&files);
+    for (file, _) in files {
+        let document = json!({ "textDocument": { "uri": editor.uri(file) } });
+        let edits = editor.request("textDocument/formatting", document).unwrap();
+        assert_eq!(edits[0].is_object(), file == "cluster.aic", "{file}: {edits}");
+    }
+}
+
+#[test]
 fn serves_formatting_symbols_tokens_and_hints() {
     let mut editor = Editor::example("atlas");
     let uri = editor.uri("cluster.aic");

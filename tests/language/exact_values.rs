@@ -43,8 +43,7 @@ workload w : batch {{
   args = [{arguments}]
   env {{ {values} }}
 }}
-workload m : manifest {{ file = "m.yaml" }}
-patch c {{ target = "ConfigMap/settings", merge {{ data {{ {texts} }} }} }}
+patch c {{ target = "ConfigMap/dashboard-control-plane", merge {{ data {{ {texts} }} }} }}
 addon app {{
   chart = "app", repository = "https://example.com/c", version = "0.1.1"
   values {{ {values} }}
@@ -59,7 +58,6 @@ fn places(number: &str, text: &str) -> Vec<Value> {
     let string = json!(text);
     let dir = directory(&[
         ("cluster.aic", &design(number, text)),
-        ("m.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\n"),
         (
             "p.toml",
             &format!(
@@ -76,7 +74,8 @@ fn places(number: &str, text: &str) -> Vec<Value> {
     let read = |path| {
         serde_saphyr::from_multiple::<Value>(&std::fs::read_to_string(path).unwrap()).unwrap()
     };
-    let folders = ["w", "m"].map(|name| dir.path().join("build/kubernetes/workloads").join(name));
+    let folders =
+        ["workloads/w", "observability"].map(|name| dir.path().join("build/kubernetes").join(name));
     let files = folders.iter().flat_map(|folder| std::fs::read_dir(folder).unwrap());
     let objects = Vec::from_iter(files.flat_map(|file| read(file.unwrap().path())));
     let find = |kind: &str| objects.iter().find(|object| object["kind"] == kind).unwrap();
@@ -87,8 +86,7 @@ fn places(number: &str, text: &str) -> Vec<Value> {
     vec![
         keys.zip(container["args"].as_array().unwrap().clone()).collect(),
         variables.map(|own| (own["name"].as_str().unwrap(), own["value"].clone())).collect(),
-        // Kustomize applies the patch of a user's manifest.
-        objects.iter().find(|patch| patch[0]["path"] == "/data").unwrap()[0]["value"].clone(),
+        objects.iter().find(|own| own["metadata"]["name"] == "dashboard-control-plane").unwrap()["data"].clone(),
         find("Job")["metadata"]["annotations"].clone(),
         read(dir.path().join("build/install/app/values.yaml")).remove(0),
     ]

@@ -135,7 +135,7 @@ fn an_unreadable_record_of_the_previous_addresses_is_not_checked() {
         let dir = directory(&[]);
         write_files(dir.path(), &design("lab"));
         let (code, _, first) = aic(dir.path(), &["build", "--only", part]);
-        assert!(code == 0 && !first.contains("previous addresses"), "{first}");
+        assert!(code == 0 && !first.contains("previous assignments"), "{first}");
 
         let path = dir.path().join("build").join(file);
         match content {
@@ -144,7 +144,7 @@ fn an_unreadable_record_of_the_previous_addresses_is_not_checked() {
         }
 
         let (code, _, second) = aic(dir.path(), &["build"]);
-        let warning = format!("the previous addresses were not checked: build/{file}: ");
+        let warning = format!("the previous assignments were not checked: build/{file}: ");
         assert!(code == 0 && second.contains(&warning), "{file}, {content:?}: {second}");
     }
 }

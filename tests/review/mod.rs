@@ -11,4 +11,6 @@ mod machines;
 mod pull_requests;
 pub mod revisions;
 mod rollouts;
+mod spellings;
 mod verdicts;
+mod versions;
