@@ -96,7 +96,7 @@ fi
 documents() {
   EXISTING=${2-} awk -v wanted="$1" '
     function flush() {
-      job = kind ~ /^(JobSet|.*Job)$/ && kind != "CronJob"
+      job = kind ~ /^(Job)$/
       known = index("\n" ENVIRON["EXISTING"] "\n", "\n" kind "/" value["namespace:"] "/" value["name:"] "\n")
       if (text != "" && (wanted == "jobs" ? job : !known)) printf "---\n%s", text
       text = ""
