@@ -33,6 +33,9 @@ pub(super) fn reboots<'a>(sides: [&Side; 2], [before, after]: [&'a Plan; 2]) -> 
             names.extend(side.paths.iter().filter_map(|path| path.strip_prefix(directory)));
         }
 
+        // These have one document per host, so they differ between any two pools.
+        names.retain(|name| !matches!(*name, "netplan.yaml" | "nmstate.yaml"));
+
         for name in names {
             let [old, path] = directories.each_ref().map(|directory| format!("{directory}{name}"));
             if let Some(fact) = impact::of_text(&path).filter(|fact| fact.impact == Impact::Reboot)

@@ -135,7 +135,7 @@ fn a_run_gets_the_number_of_gpus_that_it_sets_or_is_refused() {
     assert_eq!(used["spec"]["spec"]["devices"]["requests"][0]["exactly"]["count"], 8);
 
     let unqueued = edited(&edited(&design, "queue team { pool = gpus }", ""), ", login {}", "");
-    assert!(run(&unqueued, "count=8").2.contains("needs a ResourceClaimTemplate"));
+    assert!(run(&unqueued, "count=8").2.contains("needs ResourceClaimTemplate"));
     assert_eq!(run(&unqueued, "count=1").0, 0);
 }
 

@@ -277,12 +277,12 @@ fn a_job_for_a_foreign_queue_needs_nothing_from_the_bundle() {
 
 #[test]
 fn a_live_comparison_names_what_the_bundle_would_add_or_take_over() {
-    let object = |kind: &str, place: &str| {
-        format!("---\n{{ apiVersion: v1, kind: {kind}, metadata: {{ {place} }}, spec: {{}} }}\n")
+    let object = |api: &str, kind: &str, place: &str| {
+        format!("---\n{{ apiVersion: {api}, kind: {kind}, metadata: {{ {place} }}, spec: {{}} }}\n")
     };
-    let dump = object("Namespace", "name: default")
-        + &object("RuntimeClass", "name: nvidia")
-        + &object("LocalQueue", "name: main, namespace: main");
+    let dump = object("v1", "Namespace", "name: default")
+        + &object("node.k8s.io/v1", "RuntimeClass", "name: nvidia")
+        + &object("kueue.x-k8s.io/v1beta2", "LocalQueue", "name: main, namespace: main");
     let design = format!("{SHARED}queue main {{ pool = gpus, gpus = 8 }}\n");
     let dir = directory(&[("cluster.aic", &design), ("dump.yaml", &dump)]);
     let (_, out, errors) = aic(dir.path(), &["diff", "--live", "dump.yaml"]);

@@ -95,9 +95,13 @@ fn build(declaration: &str, name: &str, text: &str) -> BTreeMap<String, String> 
 
 #[test]
 fn valid_manifests_are_copied_unchanged() {
+    let added = regex::Regex::new(r#"namespace: "own",?\s*"#).unwrap();
     for (name, text) in files().into_iter().filter(|(name, _)| name.starts_with("good-")) {
         let files = build(&format!("workload own : manifest {{ file = {name:?} }}"), &name, &text);
-        assert!(files[&format!("kubernetes/workloads/own/{name}")] == text, "{name}");
+        // Beside objects of other namespaces, an object without one gets that of the workload.
+        let copy = &files[&format!("kubernetes/workloads/own/{name}")];
+
+        assert_eq!(added.replace_all(copy, ""), text, "{name}");
         assert!(files["kubernetes/workloads/own/kustomization.yaml"].contains(&name));
     }
 }

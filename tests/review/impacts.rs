@@ -125,8 +125,8 @@ pub const PAIRS: [Pair; 31] = [
         "storage_addresses",
         "atlas",
         &[("10.20.0.0/22", "10.24.0.0/22")],
-        Impact::Drain,
-        Impact::Drain,
+        Impact::Reboot,
+        Impact::Reboot,
     ),
     (
         "namespace",

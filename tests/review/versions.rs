@@ -44,7 +44,7 @@ fn every_chart_is_compared_under_every_installer() {
             continue;
         }
 
-        for installer in ["", "gitops = flux", "gitops = argocd"] {
+        for installer in ["", "gitops = flux", "gitops = argocd", "gitops = helmfile"] {
             let bundle = with_installer(name, installer);
             for chart in &charts {
                 let earlier = format!("{}-rc.1", chart.version);
@@ -69,10 +69,13 @@ fn every_installed_image_is_compared() {
     let (mut seen, mut missed) = (BTreeSet::new(), Vec::new());
     for name in EXAMPLES.iter().rev() {
         let bundle = bundle_of(name);
-        // Acceptance tests run on demand, so they have no rollout.
-        let installed = bundle
-            .iter()
-            .filter(|(path, _)| !path.starts_with("acceptance/") && !path.ends_with(".md"));
+        // Acceptance tests and job templates run on demand, so they have no rollout.
+        let installed = bundle.iter().filter(|(path, _)| {
+            ["kubernetes/", "install/", "control-plane/", "hosts/"]
+                .iter()
+                .any(|own| path.starts_with(own))
+                && !path.ends_with(".md")
+        });
         for found in installed.flat_map(|(_, text)| pattern.captures_iter(text)) {
             let (image, earlier) = (&found[1], format!("{}-rc.1", &found[1]));
             if seen.insert(image.to_owned())

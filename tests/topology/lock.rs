@@ -553,7 +553,7 @@ fn lock_lifecycle_through_cli() {
     let old = read("cluster.aic");
     change("host gpu[2] : l40s_2u", "host first : cpu_1u\n  host gpu[2] : l40s_2u");
     let (_, _, stderr) = aic(&lab, &["build", "-o", "build"]);
-    assert!(stderr.contains("run `aic lock` to preserve"), "{stderr}");
+    assert!(stderr.contains("run `aic build` and `aic lock`"), "{stderr}");
     std::fs::write(lab.join("cluster.aic"), &old).unwrap();
     assert_eq!(aic(&lab, &["build"]).0, 0);
 

@@ -158,8 +158,10 @@ pub const FACTS: &[Fact] = &[
         "running containers keep their old limits until they restart",
         "https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html",
     ),
+    NETWORK_OF_POOL.when(When::Added),
+    NETWORK_OF_POOL.when(When::Removed),
     Fact::new(
-        &["hosts/*/netplan.yaml", "hosts/*/nmstate.yaml"],
+        NETWORK_OF_POOL.of,
         "",
         Impact::Reboot,
         "the playbook activates a new network configuration with a reboot",
@@ -248,3 +250,12 @@ pub const FACTS: &[Fact] = &[
     )
     .when(When::Removed),
 ];
+
+/// A host's document appears in a pool's file or disappears from it.
+const NETWORK_OF_POOL: Fact = Fact::new(
+    &["hosts/*/netplan.yaml", "hosts/*/nmstate.yaml"],
+    "",
+    Impact::Drain,
+    "the host joins or leaves the pool",
+    "docs/operations.md",
+);
