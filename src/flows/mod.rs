@@ -197,7 +197,7 @@ impl<'a> Builder<'a> {
             tenants.entry(namespace).or_default();
         }
         for (id, workload) in &self.workloads {
-            if uses_own_namespace(self.manifests, *id) {
+            if uses_own_namespace(self.design, self.manifests, *id) {
                 tenants.entry(&workload.namespace).or_default();
             }
         }
@@ -265,10 +265,18 @@ impl<'a> Builder<'a> {
     }
 }
 
-/// False for a user manifest in which every object sets a namespace.
-pub(crate) fn uses_own_namespace(manifests: &[Manifest], workload: WorkloadId) -> bool {
-    let manifest = manifests.iter().find(|manifest| manifest.workload == workload);
-    manifest.is_none_or(|manifest| manifest.objects.iter().any(|object| object.namespace.is_none()))
+/// False for a user manifest that has all its objects in other namespaces.
+pub(crate) fn uses_own_namespace(
+    design: &Design,
+    manifests: &[Manifest],
+    workload: WorkloadId,
+) -> bool {
+    let Some(manifest) = manifests.iter().find(|own| own.workload == workload) else { return true };
+    let namespace = &design.workloads[workload].namespace;
+
+    let is_written = manifest.objects.iter().any(|own| own.namespace.as_ref() == Some(namespace));
+    manifest.omits_namespace()
+        || is_written && design.lock.has(crate::design::Defaults::WRITTEN_NAMESPACES)
 }
 
 /// Whether a flow of a job needs the name label, because it does not apply to the whole namespace.

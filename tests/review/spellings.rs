@@ -111,8 +111,7 @@ proptest! {
         after in spelling(),
         edit in prop::sample::select(&EDITS[..]),
     ) {
-        // Only a namespace that the design names gets policies, so both sides must agree on it.
-        let after = Spelling { has_namespace: before.has_namespace, ..after };
+
         prop_assert_eq!(review(before, after, edit), review(PLAIN, PLAIN, edit));
     }
 }

@@ -72,12 +72,14 @@ fn queue_tenancies<'a>(input: &Input<'a>) -> impl Iterator<Item = (&'a str, Tena
 /// The namespace of each workload that needs one.
 fn workload_tenancies<'a>(input: &Input<'a>) -> impl Iterator<Item = (&'a str, Tenancy<'a>)> {
     let workloads = input.design().workloads.with_ids();
-    workloads.filter(move |(id, _)| uses_own_namespace(&input.compilation.manifests, *id)).map(
-        move |(_, workload)| {
+    workloads
+        .filter(move |(id, _)| {
+            uses_own_namespace(input.design(), &input.compilation.manifests, *id)
+        })
+        .map(move |(_, workload)| {
             let locking = workload.rdma || has_rdma_manifest(input, &workload.namespace);
             (workload.namespace.as_str(), Tenancy { locking, ..Tenancy::for_workload(workload) })
-        },
-    )
+        })
 }
 
 /// Whether a user manifest has RDMA pods in the namespace.
