@@ -47,7 +47,8 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         return diff_live(dump, arguments, &common);
     }
     let pairs = arguments.sides.read(&common)?;
-    let is_multi_site = pairs.len() > 1;
+    let removed_sites = arguments.sides.removed_sites()?;
+    let is_multi_site = pairs.len() + removed_sites.len() > 1;
     let (mut passes, mut pages) = (pairs.iter().all(Option::is_some), String::new());
     let mut annotated = Vec::new();
     let mut findings = Vec::new();
@@ -78,7 +79,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     }
     arguments.sides.annotate(annotated, &findings, &common)?;
 
-    for mut removed in arguments.sides.removed_sites()? {
+    for mut removed in removed_sites {
         let refusal = refused_removal(&mut removed, &allowed).inspect(|text| eprintln!("{text}"));
         passes &= refusal.is_none();
 

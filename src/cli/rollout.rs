@@ -59,5 +59,12 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
             }
         };
     }
+
+    for removed in arguments.sides.removed_sites()? {
+        eprintln!(
+            "warning: site `{}` is no longer part of the project; no step removes its cluster",
+            removed.site
+        );
+    }
     Ok(i32::from(pairs.iter().any(Option::is_none)))
 }

@@ -52,15 +52,15 @@ pub(crate) fn compare_with_coverage(
 ) -> Result<(Vec<Drift>, String), String> {
     let objects = &objects_of_dump(dump)?[..];
     let live = by_identity(objects);
-    let kinds: BTreeSet<&str> = objects.iter().map(kind_of).collect();
+    let kinds = BTreeSet::from_iter(live.keys().map(ObjectId::resource));
     let desired = objects_of_bundle(design)?;
     // Missing objects are expected before the first bundle is applied.
-    let is_first = kinds.contains("Namespace")
+    let is_first = live.keys().any(|id| id.is(crate::manifests::kinds::NAMESPACE))
         && !objects.iter().any(is_managed_by_aic)
         && !c.design.cluster.existing.is_empty();
 
     let (mut out, mut unapplied) = (Vec::new(), Vec::new());
-    for (id, object) in desired.iter().filter(|(id, _)| kinds.contains(&*id.kind)) {
+    for (id, object) in desired.iter().filter(|(id, _)| kinds.contains(&id.resource())) {
         let mut found = Vec::new();
         compare_object(&id.to_string(), object, live.get(id).copied(), &mut found);
 
@@ -83,11 +83,8 @@ pub(crate) fn compare_with_coverage(
         .iter()
         .filter(|(name, object)| desired.contains_key(*name) || kind_of(object) == "Node")
         .count();
-    let absent: BTreeSet<&str> = desired
-        .values()
-        .map(|object| kind_of(&object.value))
-        .filter(|kind| !kind.is_empty() && !kinds.contains(kind))
-        .collect();
+    let absent: BTreeSet<&str> =
+        desired.keys().filter(|id| !kinds.contains(&id.resource())).map(|id| &*id.kind).collect();
     let absent = Vec::from_iter(absent).join(", ");
     if compared == 0 && out.is_empty() {
         return Err(format!(

@@ -432,7 +432,7 @@ impl Change {
     }
 
     /// The identity under which the cluster has the object.
-    fn deployed_id(&self) -> Option<&ObjectId> {
+    pub(crate) fn deployed_id(&self) -> Option<&ObjectId> {
         self.former_id.as_ref().or(self.id())
     }
 

@@ -8,7 +8,7 @@ use crate::base::bundle_path::Area;
 use crate::base::redact;
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
-const LAST_APPLIED: &str = "metadata.annotations.kubectl_kubernetes_io/last-applied-configuration";
+const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
 pub(super) fn hide_in_change(change: &mut Change) {
     let kind = change.subject.kind();
@@ -108,7 +108,7 @@ fn hide_unknown(keys: &[&str], value: &mut Value, side: &str) {
 /// Hides the credentials that any object can have. `name` is that of the variable or the key.
 fn hide_credentials(name: &str, value: &mut Value, side: &str) {
     match value {
-        Value::String(text) if redact::is_private(name, text) => {
+        Value::String(text) if name == LAST_APPLIED || redact::is_private(name, text) => {
             *text = format!("({side} value hidden)")
         }
         Value::String(text) => *text = redact::urls(text, "***").into_owned(),
@@ -142,7 +142,7 @@ pub(crate) fn hide(kind: &str, path: &Path, value: Option<&mut Value>, side: &st
             path.0.push(Step::Key(key.clone()));
             hide(kind, &path, Some(inner), side);
         }
-    } else if ["data", "stringData", LAST_APPLIED].iter().any(|field| path.starts_with(field)) {
+    } else if ["data", "stringData"].iter().any(|field| path.starts_with(field)) {
         *value = format!("({side} value hidden)").into();
     }
 }

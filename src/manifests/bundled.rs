@@ -90,6 +90,11 @@ impl<'a> Source<'a> {
             Ok(first.map(|own| Arc::unwrap_or_clone(own.value)).unwrap_or_default())
         };
         let kustomization = document(&place.sibling(KUSTOMIZATION))?;
+        // Version 0.6 copied a manifest with another ending, but never installed it.
+        if kustomization.is_null() && path.ends_with(".json") {
+            source.text.clear();
+        }
+
         source.namespace = kustomization["namespace"].as_str().map(str::to_owned);
         for entry in kustomization["patches"].items() {
             let path = place.sibling(entry.string_of("path"));
@@ -109,11 +114,13 @@ impl<'a> Source<'a> {
 
         let mut objects = parse(self.path, &self.text)?;
         objects.retain(|object| object.value.as_object().is_some_and(|all| !all.is_empty()));
+        let written = Vec::from_iter(objects.iter().filter_map(Object::id));
         for object in &mut objects {
             for patch in &self.patches {
                 patch.apply(object).map_err(|error| format!("{}: {error}", patch.path))?;
             }
             if let Some(namespace) = &self.namespace {
+                move_subjects(Arc::make_mut(&mut object.value), &written, namespace);
                 let written = object.id();
                 move_to(Arc::make_mut(&mut object.value), namespace);
                 object.written_id = written.filter(|id| Some(id) != object.id().as_ref());
@@ -174,6 +181,25 @@ fn move_to(object: &mut Value, namespace: &str) {
         object["metadata"]["name"] = namespace.into();
     } else if is_namespaced(object) {
         object["metadata"]["namespace"] = namespace.into();
+    }
+}
+
+/// In a role binding, Kustomize follows the accounts that it moves, and any account `default`.
+fn move_subjects(object: &mut Value, moved: &[ObjectId], namespace: &str) {
+    if !matches!(object.string_of("kind"), "RoleBinding" | "ClusterRoleBinding") {
+        return;
+    }
+
+    for subject in object.get_mut("subjects").and_then(Value::as_array_mut).into_iter().flatten() {
+        let is_meant = |id: &ObjectId| {
+            let home = id.namespace.as_deref().unwrap_or("default");
+            subject["kind"] == id.kind
+                && subject["name"] == id.name
+                && subject["namespace"].as_str().is_none_or(|own| own == home)
+        };
+        if subject["name"] == "default" || moved.iter().any(is_meant) {
+            subject["namespace"] = namespace.into();
+        }
     }
 }
 

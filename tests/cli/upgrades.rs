@@ -172,6 +172,7 @@ fn a_removed_site_beside_the_configuration_fails_the_review() {
 
     project.edit("aic.toml", ", \"other.aic\"", "");
     assert!(project.run("diff", false).contains("other"));
+    assert!(project.run("rollout", true).contains("`other.aic` is no longer"));
 }
 
 #[test]

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use aic::compare::Impact;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use crate::common::{
-    StringMap, aic, build_bundle, checked, commands, compared, directory, project, proptest_cases,
-    with_file, write_files,
+    StringMap, aic, build_bundle, checked, directory, items, project, proptest_cases, with_file,
+    write_files,
 };
 
 const DESIGN: &str = include_str!("../data/manifest/cluster.aic");
@@ -78,22 +77,31 @@ impl Spelling {
 
 #[derive(Debug, PartialEq)]
 struct Review {
-    impacts: BTreeSet<(Impact, Option<&'static str>)>,
+    impacts: BTreeSet<String>,
+    exit_code: i32,
     losses: usize,
     deletions: Vec<String>,
 }
 
 fn review(before: Spelling, after: Spelling, (old, new): (&str, &str)) -> Review {
-    let comparison =
-        compared(&before.project(MANIFEST), &after.project(&MANIFEST.replace(old, new)));
-    let rollout = commands(&comparison);
-    assert!(!json!([comparison, rollout]).to_string().contains("hunter"), "the Secret is shown");
+    let dir = directory(&[]);
+    write_files(&dir.path().join("old"), &before.project(MANIFEST));
+    write_files(&dir.path().join("new"), &after.project(&MANIFEST.replace(old, new)));
+    let run = |command, format| {
+        aic(dir.path(), &[command, "old/cluster.aic", "new/cluster.aic", "--format", format])
+    };
+
+    let (exit_code, report, errors) = run("diff", "json");
+    let (_, rollout, _) = run("rollout", "human");
+    assert!(!report.contains("hunter") && !rollout.contains("hunter"), "{report}{rollout}");
     assert!(old.is_empty() || rollout.contains("workloads"), "nothing is applied: {rollout}");
 
-    let disturbing = comparison.changes.iter().filter(|change| change.impact != Impact::None);
+    let report: Value = serde_json::from_str(&report).expect(&errors);
+    let disturbing = items(&report["changes"]).iter().filter(|change| change["impact"] != "none");
     Review {
-        impacts: disturbing.map(|change| (change.impact, change.why)).collect(),
-        losses: comparison.losses.len(),
+        impacts: disturbing.map(|own| json!([own["impact"], own["why"]]).to_string()).collect(),
+        exit_code,
+        losses: items(&report["losses"]).len(),
         deletions: rollout
             .lines()
             .filter(|line| line.contains(" delete "))
@@ -112,7 +120,9 @@ proptest! {
         edit in prop::sample::select(&EDITS[..]),
     ) {
 
-        prop_assert_eq!(review(before, after, edit), review(PLAIN, PLAIN, edit));
+        static EXPECTED: crate::common::Cache<Review> = crate::common::Cache::new();
+        let expected = EXPECTED.get(edit.0, || review(PLAIN, PLAIN, edit));
+        prop_assert_eq!(&review(before, after, edit), expected);
     }
 }
 
@@ -133,7 +143,7 @@ fn a_json_manifest_is_installed() {
 /// `aic diff` of version 0.6.0 printed the recorded lines.
 #[test]
 fn stored_acceptances_still_match() {
-    for case in include_str!("../data/manifest/accepted-0.6.0.txt").split("# ").skip(1) {
+    for case in include_str!("../data/manifest/accepted-0.6.0.txt").split("## ").skip(1) {
         let (edit, lines) = case.split_once('\n').unwrap();
         let (old, new) = edit.split_once(" => ").unwrap();
 
@@ -153,4 +163,37 @@ fn stored_acceptances_still_match() {
         let (code, out, errors) = aic(dir.path(), &["diff", "build"]);
         assert_eq!(code, 0, "{edit}: {out}{errors}");
     }
+}
+
+#[test]
+fn the_copy_that_kubectl_stores_is_hidden() {
+    let annotated = "kind: Deployment\nmetadata:\n  annotations: \
+        {kubectl.kubernetes.io/last-applied-configuration: hunter}";
+    assert_eq!(review(PLAIN, PLAIN, ("kind: Deployment\nmetadata:", annotated)).losses, 0);
+}
+
+#[test]
+fn drift_knows_api_groups_and_moved_accounts() {
+    let binding = |namespace| {
+        json!({
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",
+            "metadata": { "name": "web" },
+            "roleRef": {
+                "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view"
+            },
+            "subjects": [{ "kind": "ServiceAccount", "name": "web", "namespace": namespace }],
+        })
+    };
+    let object =
+        |api, kind| json!({ "apiVersion": api, "kind": kind, "metadata": { "name": "web" } });
+    let manifest = format!("{}\n---\n{}", object("v1", "ServiceAccount"), binding("default"));
+
+    // Kustomize 5.7.1 gives the subject this namespace.
+    let live = [binding("app"), object("kyverno.io/v1", "ClusterPolicy")];
+    let dump = json!({ "apiVersion": "v1", "kind": "List", "items": live }).to_string();
+    let dir = directory(&[("cluster.aic", DESIGN), ("app.yaml", &manifest), ("dump.json", &dump)]);
+
+    let (_, out, errors) = aic(dir.path(), &["diff", "--live", "dump.json"]);
+    assert!(format!("{out}{errors}").contains("Compared 1 of"), "{out}{errors}");
+    assert!(!out.contains("subjects") && !out.contains("cluster-policy"), "{out}");
 }

@@ -94,6 +94,10 @@ fn group_key(change: &Change) -> String {
     let what = match &change.what {
         ChangeKind::Added { value } => format!("+{}", kind_of(value)),
         ChangeKind::Removed => "-".into(),
+        // A group would show the version of only one release.
+        _ if matches!(change.setting(), Some(super::subject::Setting::Release(_))) => {
+            change.name().into()
+        }
         ChangeKind::Fields { renamed_from, fields } => {
             format!("{}{}", renamed_from.is_some(), paths(fields))
         }
