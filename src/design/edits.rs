@@ -219,10 +219,19 @@ fn written_name(path: &str) -> &str {
     path.rsplit('.').next().and_then(|name| name.split('[').next()).unwrap_or(path)
 }
 
-impl Diagnostic {
+pub(crate) trait Suggest: Sized {
     /// Offers an edit as help and as a fix. Later edits are alternatives.
     #[must_use]
-    pub(crate) fn suggest<'a>(mut self, edit: impl Into<Option<Edit<'a>>>) -> Self {
+    fn suggest<'a>(self, edit: impl Into<Option<Edit<'a>>>) -> Self;
+
+    #[must_use]
+    fn suggest_any<'a>(self, edits: impl IntoIterator<Item = Edit<'a>>) -> Self {
+        edits.into_iter().take(4).fold(self, Self::suggest)
+    }
+}
+
+impl Suggest for Diagnostic {
+    fn suggest<'a>(mut self, edit: impl Into<Option<Edit<'a>>>) -> Self {
         let Some(edit) = edit.into() else { return self };
         let is_inside = |span: Span| edit.at.whole.touches(span.file, span.start);
         let title = edit.title(!self.labels.iter().all(|label| is_inside(label.span)));
@@ -232,10 +241,5 @@ impl Diagnostic {
             self.fixes.push(Fix { title: title.clone(), edits, safe: false });
         }
         self.or(title)
-    }
-
-    #[must_use]
-    pub(crate) fn suggest_any<'a>(self, edits: impl IntoIterator<Item = Edit<'a>>) -> Self {
-        edits.into_iter().take(4).fold(self, Self::suggest)
     }
 }

@@ -45,6 +45,7 @@ mod storage;
 mod switch;
 mod system;
 mod topology;
+pub(crate) mod wording;
 mod workload;
 
 use std::collections::BTreeMap;
@@ -59,7 +60,7 @@ pub use cluster::*;
 pub use controllers::Controller;
 pub(crate) use distributions::{Capability, Line, Profile};
 pub use drivers::StorageKind;
-pub(crate) use edits::Edit;
+pub(crate) use edits::{Edit, Suggest};
 pub use fabric::*;
 pub use gateway::*;
 pub(crate) use host_groups::{HostGroup, group_hosts};

@@ -1,6 +1,7 @@
 //! The `rack` and `host` declarations, and switches declared directly in a rack.
 
 use super::*;
+use crate::base::quantity::to_f64;
 use crate::schema::define::*;
 use crate::schema::{BYTES, LEAST, MOST, Models, POWER, Type, UNITS};
 
@@ -197,5 +198,22 @@ impl Host {
     /// Whether versions before 0.6 counted no power for the host.
     pub(crate) fn had_no_power(&self) -> bool {
         self.power.is_none() || self.has_revised("power")
+    }
+}
+
+impl Supply {
+    /// Returns the continuous capacity of one feed in watts: volts × amperes × derating, multiplied
+    /// by √3 for a three-phase feed.
+    pub fn feed_capacity(&self) -> f64 {
+        self.volts as f64 * self.amps as f64 * to_f64(self.derating.value) * self.phase_factor()
+    }
+
+    /// Returns the current per phase, in amperes, for a load of `watts`.
+    pub fn amperes(&self, watts: f64) -> f64 {
+        watts / (self.volts as f64 * self.phase_factor())
+    }
+
+    fn phase_factor(&self) -> f64 {
+        if self.phases == 3 { 3_f64.sqrt() } else { 1.0 }
     }
 }

@@ -1,6 +1,7 @@
 //! Builds the `cluster` and `control_plane` declarations.
 
 use super::*;
+use crate::design::Suggest as _;
 use crate::schema::define::{Shaped as _, Source as _};
 
 impl Builder<'_, '_> {

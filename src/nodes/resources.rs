@@ -338,6 +338,11 @@ pub fn rail_rate(design: &Design, pool: &Pool) -> Option<Rational> {
     Some(crate::topology::links::port_bandwidth(&design.fabrics[fabric], design.nic_port(port)?))
 }
 
+/// Formats a size: `16GiB` in a design, `16Gi` in a manifest.
+pub(crate) fn size_at(at: &crate::design::Origin, size: crate::base::Quantity) -> String {
+    at.by_syntax(size.to_string(), format_amount("memory", size.whole()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

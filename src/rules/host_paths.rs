@@ -4,10 +4,16 @@ use crate::base::{Diagnostic, Severity};
 use crate::topology::DeviceGraph;
 use crate::topology::host::Bottleneck;
 
-impl Diagnostic {
+pub(super) trait ShowPath {
     /// Adds the hops of a route. `slow` is the device whose uplink to mark, or `None` for the link
     /// between two sockets.
-    pub(super) fn with_route(self, graph: &DeviceGraph, route: &[u16], slow: Option<u16>) -> Self {
+    fn with_route(self, graph: &DeviceGraph, route: &[u16], slow: Option<u16>) -> Self;
+
+    fn with_bottleneck(self, graph: &DeviceGraph, found: &Bottleneck) -> Self;
+}
+
+impl ShowPath for Diagnostic {
+    fn with_route(self, graph: &DeviceGraph, route: &[u16], slow: Option<u16>) -> Self {
         let shown = self.note(graph.describe(route, slow));
         if !graph.is_assumed(route) {
             return shown;
@@ -20,7 +26,7 @@ impl Diagnostic {
         )
     }
 
-    pub(super) fn with_bottleneck(mut self, graph: &DeviceGraph, found: &Bottleneck) -> Self {
+    fn with_bottleneck(mut self, graph: &DeviceGraph, found: &Bottleneck) -> Self {
         if let Some(link) = graph.uplink(found.below) {
             self = self.at(link.span, link.to_string());
         }

@@ -40,7 +40,6 @@ pub mod search;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod skipped;
 mod storage;
-mod wording;
 mod workloads;
 
 use std::collections::BTreeMap;

@@ -8,9 +8,9 @@ use std::sync::Arc;
 use super::Context;
 use super::manifest_query::ManifestPods;
 use super::programs::{gpus, is_gpu};
-use super::wording::ACCESS_MODES;
 use crate::base::compact::{IntoMap as _, Order as _};
 use crate::base::{Diagnostic, Quantity, Span};
+use crate::design::wording::ACCESS_MODES;
 use crate::design::{
     Access, Design, Mount, Origin, Served, Volume, VolumeId, Workload, WorkloadKind,
 };

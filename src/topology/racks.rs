@@ -14,7 +14,7 @@ use super::{Tier, Topology};
 use crate::base::quantity::to_f64;
 use crate::base::{Quantity, Rational, Span, Table};
 use crate::design::{
-    Design, Fabric, FabricId, Host, HostId, Lock, Rack, RackId, RackSwitch, Supply, SwitchModel,
+    Design, Fabric, FabricId, Host, HostId, Lock, Rack, RackId, RackSwitch, SwitchModel,
 };
 
 /// A rack placement error.
@@ -577,23 +577,6 @@ fn count(parts: &mut Parts, model: &str, power: Option<Quantity>) {
         None => {
             parts.insert(model.to_owned(), (1, power));
         }
-    }
-}
-
-impl Supply {
-    /// Returns the continuous capacity of one feed in watts: volts × amperes × derating, multiplied
-    /// by √3 for a three-phase feed.
-    pub fn feed_capacity(&self) -> f64 {
-        self.volts as f64 * self.amps as f64 * to_f64(self.derating.value) * self.phase_factor()
-    }
-
-    /// Returns the current per phase, in amperes, for a load of `watts`.
-    pub fn amperes(&self, watts: f64) -> f64 {
-        watts / (self.volts as f64 * self.phase_factor())
-    }
-
-    fn phase_factor(&self) -> f64 {
-        if self.phases == 3 { 3_f64.sqrt() } else { 1.0 }
     }
 }
 

@@ -1,7 +1,7 @@
 use std::net::IpAddr;
 
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{ControlPlane, Network, Vip};
+use crate::design::{ControlPlane, Network, Suggest as _, Vip};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 
 pub static RULE: Rule = Rule {

@@ -2,7 +2,7 @@ mod pods;
 
 use crate::base::names::grouped;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Network;
+use crate::design::{Network, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, with_prune_note};
 use crate::topology::addresses::{Short, capacity};
 

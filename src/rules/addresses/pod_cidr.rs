@@ -1,7 +1,7 @@
 use super::pods_with_node_cidrs;
 use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Cluster, Design, Pods};
+use crate::design::{Cluster, Design, Pods, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 
 pub static RULE: Rule = Rule {

@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Design, Fabric, Network, Pods};
+use crate::design::{Design, Fabric, Network, Pods, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 
 pub static RULE: Rule = Rule {

@@ -1,7 +1,7 @@
 use super::pods_with_node_cidrs;
 use crate::base::names::grouped;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Pods, Pool};
+use crate::design::{Pods, Pool, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 
 pub static RULE: Rule = Rule {

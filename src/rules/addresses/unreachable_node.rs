@@ -5,7 +5,8 @@ use crate::base::endpoint::Endpoint;
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{
-    Encapsulation, Existing, HostId, NetworkId, Pool, SiteService, Vip, Workload, address_in,
+    Encapsulation, Existing, HostId, NetworkId, Pool, SiteService, Suggest as _, Vip, Workload,
+    address_in,
 };
 use crate::flows::{Flow, Peer, Reason};
 use crate::manifests::{Manifest, volumes};

@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{ControlPlane, DiskInterface};
+use crate::design::{ControlPlane, DiskInterface, Suggest as _};
 use crate::rules::storage::unknown_disk::free_disks;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
 

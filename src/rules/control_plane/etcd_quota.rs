@@ -1,6 +1,6 @@
 use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Quantity, Severity};
-use crate::design::ControlPlane;
+use crate::design::{ControlPlane, Suggest as _};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
 
 pub static RULE: Rule = Rule {

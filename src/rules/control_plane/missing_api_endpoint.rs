@@ -3,7 +3,7 @@ use std::net::IpAddr;
 use rustc_hash::FxHashSet;
 
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::ControlPlane;
+use crate::design::{ControlPlane, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
 use crate::topology::addresses::free_addresses;
 

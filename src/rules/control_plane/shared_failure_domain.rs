@@ -1,7 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{FailureDomain, Host, HostId, Storage, StoragePart};
+use crate::design::{FailureDomain, Host, HostId, Storage, StoragePart, Suggest as _};
 use crate::manifests::Object;
 use crate::manifests::kinds;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, storage};

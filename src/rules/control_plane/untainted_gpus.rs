@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Existing, Pool, PoolId, PoolRole};
+use crate::design::{Existing, Pool, PoolId, PoolRole, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 
 pub static RULE: Rule = Rule {

@@ -1,6 +1,6 @@
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::api_endpoint::API_PORT;
-use crate::design::{ControlPlane, Vip};
+use crate::design::{ControlPlane, Suggest as _, Vip};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 
 pub static RULE: Rule = Rule {

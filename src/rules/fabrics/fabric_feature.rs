@@ -2,7 +2,7 @@ use crate::base::names::grouped;
 use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{
     Fabric, FabricId, FabricKind, FabricWord, Network, Redundancy, SWITCH_HOSTS, ShapeWord,
-    SubnetManager, SwitchModel, SwitchOs, hosts_of,
+    SubnetManager, Suggest as _, SwitchModel, SwitchOs, hosts_of,
 };
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 

@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Host, Iommu, Pool};
+use crate::design::{Host, Iommu, Pool, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
 
 pub static RULE: Rule = Rule {

@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 use super::unplanned;
 use crate::base::names::{count_of, list_of};
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, FabricId};
+use crate::design::{Fabric, FabricId, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, with_prune_note};
 use crate::topology::fabric::alternatives::feasible_edits;
 use crate::topology::fabric::attach::attached;

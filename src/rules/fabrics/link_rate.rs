@@ -1,6 +1,6 @@
 use super::{planned, unplanned};
 use crate::base::{Diagnostic, Quantity, Rational, Report, Severity};
-use crate::design::{Fabric, PortRef};
+use crate::design::{Fabric, PortRef, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
 use crate::topology::Fault;
 use crate::topology::links::host_rate;

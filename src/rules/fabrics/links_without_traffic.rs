@@ -3,7 +3,8 @@
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{
-    Distribution, Edit, Fabric, FabricId, Network, NetworkId, Pool, Rdma, ShapeWord, SwitchOs,
+    Distribution, Edit, Fabric, FabricId, Network, NetworkId, Pool, Rdma, ShapeWord, Suggest as _,
+    SwitchOs,
 };
 use crate::rules::addresses::{routed_help, spans_leaves};
 use crate::rules::checks::named_checks;

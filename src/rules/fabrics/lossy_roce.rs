@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, FabricWord};
+use crate::design::{Fabric, FabricWord, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, rdma, report_all};
 
 pub static RULE: Rule = Rule {

@@ -1,6 +1,6 @@
 use crate::base::sheet::Cell;
 use crate::base::{Diagnostic, Dimension, Quantity, Report, Severity};
-use crate::design::{Fabric, FabricId, ShapeWord};
+use crate::design::{Fabric, FabricId, ShapeWord, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
 
 pub static RULE: Rule = Rule {

@@ -1,7 +1,7 @@
 use crate::base::names::list_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{DeviceKind, Fabric, System};
-use crate::rules::host_paths::shortfall;
+use crate::rules::host_paths::{ShowPath as _, shortfall};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::topology::DeviceGraph;
 use crate::topology::host::{Bottleneck, Sender};

@@ -1,6 +1,6 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Fabric;
 use crate::design::Network;
+use crate::design::{Fabric, Suggest as _};
 use crate::manifests::Object;
 use crate::manifests::kinds;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, addresses, report_all};

@@ -1,6 +1,6 @@
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{DeviceKind, Pool, Storage, System};
-use crate::rules::host_paths::shortfall;
+use crate::rules::host_paths::{ShowPath as _, shortfall};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::topology::DeviceGraph;
 use crate::topology::host::Sender;

@@ -1,6 +1,6 @@
 use super::unplanned;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Fabric;
+use crate::design::{Fabric, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::topology::Fault;
 

@@ -1,7 +1,7 @@
 use crate::base::image::ImageRef;
 use crate::base::version::Version;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Gpu, GpuVendor, Pool, PoolGpu};
+use crate::design::{Gpu, GpuVendor, Pool, PoolGpu, Suggest as _};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::versions::driver;

@@ -1,7 +1,7 @@
 use crate::base::{Diagnostic, Quantity, Rational, Report, Severity};
 use crate::design::devices::{Division, Gpus};
 use crate::design::model_fit::{VLLM_UTILIZATION, fraction_for};
-use crate::design::{Engine, Gpu, Pool, Workload, gpu_choice};
+use crate::design::{Engine, Gpu, Pool, Suggest as _, Workload, gpu_choice};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule, workloads};
 

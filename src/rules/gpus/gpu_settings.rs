@@ -2,7 +2,7 @@ use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::devices::Gpus;
 use crate::design::{
-    ComputePartition, GpuVendor, Host, MemoryPartition, Pool, PoolRole, SharingMode,
+    ComputePartition, GpuVendor, Host, MemoryPartition, Pool, PoolRole, SharingMode, Suggest as _,
 };
 use crate::rules::{
     Check::Plain, Context, Coverage::*, Rule, manifests, queues, report_all, workloads,

@@ -3,7 +3,7 @@ use std::cmp::Reverse;
 use crate::base::compact::Order as _;
 use crate::base::names::nearest;
 use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Gpu, Mig, MigProfile, MigStrategy, Pool};
+use crate::design::{Gpu, Mig, MigProfile, MigStrategy, Pool, Suggest as _};
 use crate::rules::{
     Check::Plain, Context, Coverage::*, Rule, manifests, queues, report_all, workloads,
 };

@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Mig, MigStrategy, Pool, Workload};
+use crate::design::{Mig, MigStrategy, Pool, Suggest as _, Workload};
 use crate::manifests::{Manifest, Object, Pods};
 use crate::nodes::PodShape;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};

@@ -1,6 +1,6 @@
 use crate::base::version::Version;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Gpu, GpuVendor, Pool, PoolGpu};
+use crate::design::{Gpu, GpuVendor, Pool, PoolGpu, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 use crate::versions::{DRIVERS, driver};
 

@@ -1,6 +1,6 @@
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::devices::Gpus;
-use crate::design::{Pool, Sharing, SharingMode, Workload};
+use crate::design::{Pool, Sharing, SharingMode, Suggest as _, Workload};
 use crate::nodes::PodShape;
 use crate::rules::programs::gpus;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};

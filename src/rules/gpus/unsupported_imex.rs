@@ -1,6 +1,6 @@
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::FabricWord;
-use crate::design::{Design, Host, HostId, Pool, Workload};
+use crate::design::{Design, Host, HostId, Pool, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, kubernetes, manifests, report_all};
 
 pub static RULE: Rule = Rule {

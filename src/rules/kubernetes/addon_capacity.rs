@@ -4,7 +4,7 @@ use crate::base::compact::IntoMap as _;
 use crate::base::names::count_of;
 use crate::base::quantity::format_bytes;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Workload, WorkloadId, WorkloadWord};
+use crate::design::{Suggest as _, Workload, WorkloadId, WorkloadWord};
 use crate::nodes::PodShape;
 use crate::rules::workloads::room::{Room, memory, role_prefix};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, workloads};

@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Cluster, Network, hosts_of};
+use crate::design::{Cluster, Network, Suggest as _, hosts_of};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
 
 pub static RULE: Rule = Rule {

@@ -1,6 +1,6 @@
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Host, Manager, Pool, PoolRole};
+use crate::design::{Host, Manager, Pool, PoolRole, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, cores, manifests, report_all};
 
 pub static RULE: Rule = Rule {

@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Quantity, Report, Severity};
-use crate::design::{HugePages, Pool, Workload};
+use crate::design::{HugePages, Pool, Suggest as _, Workload};
 use crate::nodes::resources::hugepage_resource;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 

@@ -1,6 +1,6 @@
 use super::pages_key;
 use crate::base::{Diagnostic, Quantity, Report, Severity};
-use crate::design::{Host, HugePages, Pool};
+use crate::design::{Host, HugePages, Pool, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
 
 pub static RULE: Rule = Rule {

@@ -1,6 +1,6 @@
 use super::pages_key;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{HugePages, Pool, System};
+use crate::design::{HugePages, Pool, Suggest as _, System};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 
 pub static RULE: Rule = Rule {

@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Quantity, Report, Severity};
-use crate::design::{Host, Manager, Pool};
+use crate::design::{Host, Manager, Pool, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
 
 pub static RULE: Rule = Rule {

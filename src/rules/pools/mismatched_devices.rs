@@ -3,6 +3,7 @@ use std::collections::BTreeSet;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{FabricId, HostId, Pool, Storage};
 use crate::nodes::resources::rail_ports;
+use crate::rules::host_paths::ShowPath as _;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::simulate::collectives;
 

@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Architecture, Host, HostId, Pool, PoolRole, System};
+use crate::design::{Architecture, Host, HostId, Pool, PoolRole, Suggest as _, System};
 use crate::nodes::resources::rail_ports;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 

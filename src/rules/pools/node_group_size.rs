@@ -1,6 +1,6 @@
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{NodeGroup, Pool};
+use crate::design::{NodeGroup, Pool, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 
 pub static RULE: Rule = Rule {

@@ -2,7 +2,7 @@ use std::collections::BTreeSet;
 
 use crate::base::compact::Order as _;
 use crate::base::{Diagnostic, Severity, Span};
-use crate::design::{Host, Manager, NumaPolicy, Pool, PoolId, Workload};
+use crate::design::{Host, Manager, NumaPolicy, Pool, PoolId, Suggest as _, Workload};
 use crate::nodes::{PodShape, Resources};
 use crate::rules::programs::is_gpu;
 use crate::rules::{Calculation, Check::Computed, Context, OnManifests::*, Rule};

@@ -1,7 +1,7 @@
 use super::threads_per_core;
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Manager, Pool, Workload};
+use crate::design::{Manager, Pool, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
 
 pub static RULE: Rule = Rule {

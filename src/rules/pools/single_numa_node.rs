@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 use crate::base::compact::IntoMap as _;
 use crate::base::names::{count_of, list_of};
 use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{HostId, Manager, NumaPolicy, NumaScope, Pool, WorkloadWord};
+use crate::design::{HostId, Manager, NumaPolicy, NumaScope, Pool, Suggest as _, WorkloadWord};
 use crate::manifests::pods::{Amounts, requests_of};
 use crate::nodes::resources::{format_amount, is_gpu};
 use crate::nodes::{PodShape, Resources};

@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{NumaPolicy, Pool, System};
+use crate::design::{NumaPolicy, Pool, Suggest as _, System};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::simulate::topology_manager::MAX_NUMA_NODES;
 

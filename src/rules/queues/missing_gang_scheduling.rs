@@ -1,7 +1,7 @@
 use std::collections::BTreeMap;
 
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Design, HostId, Level, Pool, Workload};
+use crate::design::{Design, HostId, Level, Pool, Suggest as _, Workload};
 use crate::nodes::resources::is_gpu;
 use crate::nodes::{PodShape, Resources, levels};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, workloads};

@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Pool, Queue, Workload};
+use crate::design::{Pool, Queue, Suggest as _, Workload};
 use crate::rules::{
     Check::Plain, Context, Coverage::*, Rule, gpus, manifests, pools, rdma, workloads,
 };

@@ -1,6 +1,6 @@
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::schedulers::Waiting;
-use crate::design::{Workload, WorkloadId, WorkloadWord};
+use crate::design::{Suggest as _, Workload, WorkloadId, WorkloadWord};
 use crate::rules::{Check::Plain, Context, Rule};
 
 pub static RULE: Rule = Rule {

@@ -1,6 +1,6 @@
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{FabricId, Rack};
+use crate::design::{FabricId, Rack, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::topology::cables::{TooLong, place};
 use crate::topology::fabric::Medium;

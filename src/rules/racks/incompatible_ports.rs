@@ -1,5 +1,6 @@
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
+use crate::design::Suggest as _;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::topology::links::{Kind, Kinds};
 use crate::topology::ports::quantity;

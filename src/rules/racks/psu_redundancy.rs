@@ -3,7 +3,7 @@ use std::collections::BTreeSet;
 use super::kilowatts;
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Rational, Report, Severity};
-use crate::design::{Host, Rack};
+use crate::design::{Host, Rack, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::topology::racks::{max_psus_per_feed, spare_psus};
 

@@ -1,7 +1,7 @@
 use super::{at_least, check_racks, describe_load, kilowatts};
 use crate::base::quantity::to_f64;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Rack, Supply};
+use crate::design::{Rack, Suggest as _, Supply};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::topology::racks::Load;
 

@@ -1,6 +1,6 @@
 use super::{at_least, check_racks, describe_load, kilowatts};
 use crate::base::{Diagnostic, Quantity, Rational, Report, Severity};
-use crate::design::Rack;
+use crate::design::{Rack, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::topology::racks::Load;
 

@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use crate::base::{Diagnostic, Report, Severity, Span, Table};
-use crate::design::{Fabric, Host, Rack, RackId};
+use crate::design::{Fabric, Host, Rack, RackId, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, with_prune_note};
 use crate::topology::racks::{self, RackFault};
 

@@ -1,7 +1,7 @@
 use rustc_hash::FxHashSet;
 
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, FabricWord, Host, HostId, Pool, Rdma};
+use crate::design::{Fabric, FabricWord, Host, HostId, Pool, Rdma, Suggest as _};
 use crate::manifests::Object;
 use crate::manifests::kinds;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, pools, report_all};

@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, HostId, Pool, Workload};
+use crate::design::{Fabric, HostId, Pool, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
 
 pub static RULE: Rule = Rule {

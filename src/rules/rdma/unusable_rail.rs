@@ -2,7 +2,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::names::{count_of, list_of};
 use crate::base::{Diagnostic, Id, Report, Severity};
-use crate::design::{Edit, Fabric, FabricId, Host, Link, Origin, System};
+use crate::design::{Edit, Fabric, FabricId, Host, Link, Origin, Suggest as _, System};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::topology::addresses::first_rail;
 

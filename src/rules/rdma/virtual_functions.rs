@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Pool;
+use crate::design::{Pool, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, addresses, manifests};
 
 pub static RULE: Rule = Rule {

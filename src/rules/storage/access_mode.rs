@@ -1,7 +1,9 @@
 use super::{is_single_node, kind_of};
 use crate::base::names::some_of;
 use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Access, Edit, Mount, PartKind, Storage, StorageKind, Volume, Workload};
+use crate::design::{
+    Access, Edit, Mount, PartKind, Storage, StorageKind, Suggest as _, Volume, Workload,
+};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::simulate::placement::volumes::{SharedClaim, Sharing};
 

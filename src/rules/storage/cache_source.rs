@@ -1,6 +1,6 @@
 use super::mounted;
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Volume, VolumeId, Workload};
+use crate::design::{Suggest as _, Volume, VolumeId, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 
 pub static RULE: Rule = Rule {

@@ -1,6 +1,6 @@
 use super::{checkpoints, storage_of};
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Access, Checkpoint, PartKind, Storage, StorageWord, Workload};
+use crate::design::{Access, Checkpoint, PartKind, Storage, StorageWord, Suggest as _, Workload};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule};
 

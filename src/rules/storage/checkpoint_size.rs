@@ -1,6 +1,6 @@
 use super::checkpoints;
 use crate::base::{Diagnostic, Quantity, Rational, Report, Severity};
-use crate::design::{Checkpoint, Volume, Workload};
+use crate::design::{Checkpoint, Suggest as _, Volume, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 
 pub static RULE: Rule = Rule {

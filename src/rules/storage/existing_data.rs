@@ -1,7 +1,8 @@
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::drivers::NewVolume;
 use crate::design::{
-    Design, Storage, StorageWord, Volume, VolumeId, Workload, WorkloadWord, split_server,
+    Design, Storage, StorageWord, Suggest as _, Volume, VolumeId, Workload, WorkloadWord,
+    split_server,
 };
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 

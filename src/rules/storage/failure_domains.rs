@@ -3,7 +3,7 @@ use crate::base::Span;
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::FailureDomain;
-use crate::design::{Ceph, Storage, StoragePart};
+use crate::design::{Ceph, Storage, StoragePart, Suggest as _};
 use crate::manifests::kinds;
 use crate::manifests::{Object, yaml::Node};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, control_plane};

@@ -3,7 +3,7 @@ use crate::base::{Diagnostic, Report, Severity};
 use crate::design::drivers::Transport;
 use crate::design::{
     Cluster, DiskInterface, GpuVendor, HostId, Os, Pool, Storage, StorageId, StorageKind,
-    StorageWord, Workload,
+    StorageWord, Suggest as _, Workload,
 };
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
 

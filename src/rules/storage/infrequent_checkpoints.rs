@@ -1,6 +1,6 @@
 use crate::base::quantity::to_f64;
 use crate::base::{Diagnostic, Quantity, Severity};
-use crate::design::{Checkpoint, Workload};
+use crate::design::{Checkpoint, Suggest as _, Workload};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
 
 use super::{checkpoints, gbs};

@@ -1,6 +1,6 @@
 use super::{is_single_node, mounted};
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Design, Pool, Storage, Volume, Workload};
+use crate::design::{Design, Pool, Storage, Suggest as _, Volume, Workload};
 use crate::manifests::kinds;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule};

@@ -1,5 +1,6 @@
 use crate::base::names::grouped;
 use crate::base::{Diagnostic, Severity};
+use crate::design::Suggest as _;
 use crate::rules::programs::Program;
 use crate::rules::{Calculation, Check::Computed, Context, Rule};
 

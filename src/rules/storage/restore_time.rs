@@ -1,7 +1,7 @@
 use super::{checkpoints, gbs, seconds, storage_of};
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Quantity, Rational, Severity};
-use crate::design::{Checkpoint, Storage, Workload};
+use crate::design::{Checkpoint, Storage, Suggest as _, Workload};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
 use crate::topology::graph::Limit;
 

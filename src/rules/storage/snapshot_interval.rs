@@ -1,4 +1,5 @@
 use crate::base::{Report, Severity};
+use crate::design::Suggest as _;
 use crate::design::schedule::Schedule;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 

@@ -1,6 +1,6 @@
 use super::{checkpoints, storage_of};
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Storage, StorageKind, Workload};
+use crate::design::{Storage, StorageKind, Suggest as _, Workload};
 use crate::manifests::Object;
 use crate::manifests::kinds;
 use crate::rules::manifest_query::ManifestPods;

@@ -1,5 +1,5 @@
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{ControlPlane, DeviceKind, Host, HostId, Storage, System};
+use crate::design::{ControlPlane, DeviceKind, Host, HostId, Storage, Suggest as _, System};
 use crate::manifests::Object;
 use crate::manifests::kinds;
 use crate::rules::{Check::Plain, Context, Rule};

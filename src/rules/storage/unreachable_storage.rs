@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 use crate::base::names::{count_of, some_of};
 use crate::base::{Diagnostic, Severity};
 use crate::design::drivers::Transport;
-use crate::design::{HostId, Pool, PoolRole, Storage, StorageId, VolumeId};
+use crate::design::{HostId, Pool, PoolRole, Storage, StorageId, Suggest as _, VolumeId};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
 use crate::simulate::failures::{Claims, Unreachable};
 use crate::simulate::placement::restart::Owner;

@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::drivers::NewVolume;
-use crate::design::{Defaults, Design, Workload};
+use crate::design::{Defaults, Design, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 
 pub static RULE: Rule = Rule {

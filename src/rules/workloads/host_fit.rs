@@ -3,7 +3,7 @@ use crate::base::names::count_of;
 use crate::base::{Diagnostic, Quantity, Report, Severity, Span};
 use crate::design::HostId;
 use crate::design::WorkloadKind;
-use crate::design::{Host, Pool, Workload};
+use crate::design::{Host, Pool, Suggest as _, Workload};
 use crate::nodes::{PodShape, Resources, format_amount};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
 

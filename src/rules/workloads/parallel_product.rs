@@ -1,6 +1,6 @@
 use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Edit, Parallel, Workload};
+use crate::design::{Edit, Parallel, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 
 pub static RULE: Rule = Rule {

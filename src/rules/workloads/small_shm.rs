@@ -1,6 +1,7 @@
 use crate::base::{Diagnostic, Quantity, Report, Severity, Span};
 use crate::design::devices::Gpus;
 use crate::design::{Pool, Workload};
+use crate::nodes::resources::size_at;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
 
 pub static RULE: Rule = Rule {
@@ -61,7 +62,7 @@ fn too_small(workload: &Workload, shm: Quantity, at: Span, gpus: i64) -> Diagnos
     });
     let setting = workload.at.by_syntax(
         format!("`shm = {size}`, or remove `shm`"),
-        format!("`sizeLimit: {}`", workload.at.size(size)),
+        format!("`sizeLimit: {}`", size_at(&workload.at, size)),
     );
 
     RULE.diagnostic(format!("{} has only {shm} of /dev/shm for {gpus} GPUs", workload.subject()))
@@ -90,5 +91,5 @@ fn too_large(workload: &Workload, shm: Quantity, at: Span) -> Diagnostic {
         .at(at, "stored in memory")
         .at(workload.at.field("memory"), "this limit includes /dev/shm")
         .why("the container is OOM-killed if /dev/shm and the program together exceed the limit")
-        .help(format!("set `{}` or less", workload.at.setting("shm", workload.at.size(half))))
+        .help(format!("set `{}` or less", workload.at.setting("shm", size_at(&workload.at, half))))
 }

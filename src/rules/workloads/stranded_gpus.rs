@@ -2,6 +2,7 @@ use super::room::Room;
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Quantity, Severity};
 use crate::design::{Pool, Workload};
+use crate::nodes::resources::size_at;
 use crate::nodes::{PodShape, Resources, format_amount};
 use crate::rules::programs::is_gpu;
 use crate::rules::{Calculation, Check::Explained, Context, OnManifests::*, Rule};
@@ -135,7 +136,7 @@ impl Pods<'_> {
 
         let at = &self.workload.at;
         let amount = match resource {
-            "memory" if per_pod >= 1 << 30 => at.size(Quantity::gibibytes(per_pod >> 30 << 30)),
+            "memory" if per_pod >= 1 << 30 => size_at(at, Quantity::gibibytes(per_pod >> 30 << 30)),
             _ => format_amount(resource, per_pod),
         };
         Some(format!("set `{}` or less", at.setting(resource, amount)))

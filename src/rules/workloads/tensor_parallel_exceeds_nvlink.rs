@@ -1,7 +1,7 @@
 use super::process_count_mismatch::TENSOR;
 use crate::base::names::count_of;
 use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Parallel, System, Workload};
+use crate::design::{Parallel, Suggest as _, System, Workload};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule};
 use crate::simulate::ranks::{Job, Medium, Ranks};

@@ -35,39 +35,33 @@ fn fields(level: PodSecurity) -> Vec<Field> {
     all
 }
 
-impl Field {
-    fn validation(&self) -> Validation {
-        let standard = Vec::from_iter([""].into_iter().chain(self.values.split_whitespace()));
-        let choices = format!("{} + {}", json!(standard), allowed(&self.path));
-        let test = match self.path.split_once(".*") {
-            None => format!("string(part.?{}.orValue('')) in {choices}", self.path),
-            Some((list, "")) => format!("part.?{list}.orValue([]).all(item, item in {choices})"),
-            Some((list, rest)) => format!(
-                "part.?{list}.orValue([]).all(item, string(item.?{}.orValue('')) in \
-                {choices})",
-                &rest[1..]
-            ),
-        };
+fn field_validation(field: &Field) -> Validation {
+    let standard = Vec::from_iter([""].into_iter().chain(field.values.split_whitespace()));
+    let choices = format!("{} + {}", json!(standard), allowed(&field.path));
+    let test = match field.path.split_once(".*") {
+        None => format!("string(part.?{}.orValue('')) in {choices}", field.path),
+        Some((list, "")) => format!("part.?{list}.orValue([]).all(item, item in {choices})"),
+        Some((list, rest)) => format!(
+            "part.?{list}.orValue([]).all(item, string(item.?{}.orValue('')) in \
+            {choices})",
+            &rest[1..]
+        ),
+    };
 
-        let variable = match self.owner {
-            Owner::Spec => "specs",
-            Owner::Containers => "containers",
-            Owner::Both => "contexts",
-        };
-        let mut expression = format!("variables.{variable}.all(parts, parts.all(part,\n  {test}))");
-        if self.path == RUNTIME_CLASSES {
-            expression = for_users(&expression);
-        }
-        with_choices(
-            expression,
-            &format!("remove or change {}", self.path.replace(".*", "")),
-            &choices,
-        )
+    let variable = match field.owner {
+        Owner::Spec => "specs",
+        Owner::Containers => "containers",
+        Owner::Both => "contexts",
+    };
+    let mut expression = format!("variables.{variable}.all(parts, parts.all(part,\n  {test}))");
+    if field.path == RUNTIME_CLASSES {
+        expression = for_users(&expression);
     }
-
-    fn add_exceptions(&self, spec: &Value, allowances: &mut Allowances) {
-        allowances.extend(&self.path, self.offenders(spec).into_iter().map(text));
-    }
+    with_choices(
+        expression,
+        &format!("remove or change {}", field.path.replace(".*", "")),
+        &choices,
+    )
 }
 
 /// A test that no Pod Security level has.
@@ -75,54 +69,50 @@ fn for_users(test: &str) -> String {
     format!("!variables.hasUsers || {test}")
 }
 
-impl Demand {
-    /// Reads the security contexts `own` and `shared`, of the container and of its pod.
-    fn test(self) -> &'static str {
-        match self {
-            Self::NoEscalation => "own.?allowPrivilegeEscalation.orValue(true) == false",
-            Self::NoCapabilities => "'ALL' in own.?capabilities.drop.orValue([])",
-            Self::NoRoot => {
-                "(has(own.runAsNonRoot) || has(shared.runAsNonRoot)) &&\n  \
-                [own, shared].all(x, x.?runAsNonRoot.orValue(true) && x.?runAsUser.orValue(1) != 0)"
-            }
-            Self::Seccomp => "has(own.seccompProfile) || has(shared.seccompProfile)",
+/// Reads the security contexts `own` and `shared`, of the container and of its pod.
+fn demand_test(demand: Demand) -> &'static str {
+    match demand {
+        Demand::NoEscalation => "own.?allowPrivilegeEscalation.orValue(true) == false",
+        Demand::NoCapabilities => "'ALL' in own.?capabilities.drop.orValue([])",
+        Demand::NoRoot => {
+            "(has(own.runAsNonRoot) || has(shared.runAsNonRoot)) &&\n  \
+            [own, shared].all(x, x.?runAsNonRoot.orValue(true) && x.?runAsUser.orValue(1) != 0)"
         }
-    }
-
-    fn message(self) -> &'static str {
-        match self {
-            Self::NoEscalation => {
-                "set securityContext.allowPrivilegeEscalation to false in every container"
-            }
-            Self::NoCapabilities => {
-                "set securityContext.capabilities.drop to [ALL] in every container"
-            }
-            Self::NoRoot => {
-                "set securityContext.runAsNonRoot to true, and do not set runAsUser to 0"
-            }
-            Self::Seccomp => "set securityContext.seccompProfile.type to RuntimeDefault",
-        }
-    }
-
-    fn validation(self) -> Validation {
-        let lines = [
-            &format!("'{}' in {} || variables.pods.all(pod,", self.name(), allowed("waived")),
-            "['containers', 'initContainers', 'ephemeralContainers'].all(list,",
-            "pod.?spec[?list].orValue([]).map(c, c.?securityContext.orValue({})).all(own,",
-            "[pod.?spec.securityContext.orValue({})].all(shared,",
-            &format!("{}))))", self.test()),
-        ];
-        validation(lines.join("\n  "), self.message())
+        Demand::Seccomp => "has(own.seccompProfile) || has(shared.seccompProfile)",
     }
 }
 
+fn demand_message(demand: Demand) -> &'static str {
+    match demand {
+        Demand::NoEscalation => {
+            "set securityContext.allowPrivilegeEscalation to false in every container"
+        }
+        Demand::NoCapabilities => {
+            "set securityContext.capabilities.drop to [ALL] in every container"
+        }
+        Demand::NoRoot => "set securityContext.runAsNonRoot to true, and do not set runAsUser to 0",
+        Demand::Seccomp => "set securityContext.seccompProfile.type to RuntimeDefault",
+    }
+}
+
+fn demand_validation(demand: Demand) -> Validation {
+    let lines = [
+        &format!("'{}' in {} || variables.pods.all(pod,", demand.name(), allowed("waived")),
+        "['containers', 'initContainers', 'ephemeralContainers'].all(list,",
+        "pod.?spec[?list].orValue([]).map(c, c.?securityContext.orValue({})).all(own,",
+        "[pod.?spec.securityContext.orValue({})].all(shared,",
+        &format!("{}))))", demand_test(demand)),
+    ];
+    validation(lines.join("\n  "), demand_message(demand))
+}
+
 pub fn validations(level: PodSecurity) -> Vec<Validation> {
-    let mut all = Vec::from_iter(fields(level).iter().map(Field::validation));
+    let mut all = Vec::from_iter(fields(level).iter().map(field_validation));
     if level != PodSecurity::Privileged {
         all.extend([volumes(level), claim_sizes(), apparmor()]);
     }
     if level == PodSecurity::Restricted {
-        all.extend(Demand::ALL.into_iter().map(Demand::validation));
+        all.extend(Demand::ALL.into_iter().map(demand_validation));
     }
     all
 }
@@ -217,7 +207,9 @@ pub fn add_exceptions(level: PodSecurity, pods: &[Value], allowances: &mut Allow
     let fields = fields(level);
     for pod in pods {
         let spec = &pod["spec"];
-        fields.iter().for_each(|field| field.add_exceptions(spec, allowances));
+        for field in &fields {
+            allowances.extend(&field.path, field.offenders(spec).into_iter().map(text));
+        }
         if level == PodSecurity::Privileged {
             continue;
         }

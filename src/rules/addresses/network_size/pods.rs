@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::RULE;
 use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Report};
-use crate::design::{Existing, Ipam, Network, Pool, Rdma, replan};
+use crate::design::{Existing, Ipam, Network, Pool, Rdma, Suggest as _, replan};
 use crate::lock::declared;
 use crate::rules::Context;
 use crate::topology::addresses::capacity;

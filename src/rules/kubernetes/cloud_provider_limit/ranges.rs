@@ -6,7 +6,7 @@ use ipnet::IpNet;
 
 use super::{refused, warning};
 use crate::base::{Diagnostic, Report};
-use crate::design::{Cluster, Cni, Distribution, Pool};
+use crate::design::{Cluster, Cni, Distribution, Pool, Suggest as _};
 use crate::nodes::clouds;
 use crate::rules::Context;
 

@@ -2,9 +2,7 @@
 
 use std::fmt::Display;
 
-use crate::base::Quantity;
-use crate::design::{Access, Origin, Workload};
-use crate::nodes::format_amount;
+use super::{Access, Origin, Workload};
 
 pub const ACCESS_MODES: [(&str, Access); 4] = [
     ("ReadWriteMany", Access::ReadWriteMany),
@@ -15,23 +13,18 @@ pub const ACCESS_MODES: [(&str, Access); 4] = [
 
 impl Origin {
     /// Selects the wording for the syntax of this declaration.
-    pub(super) fn by_syntax<T>(&self, design: T, manifest: T) -> T {
+    pub(crate) fn by_syntax<T>(&self, design: T, manifest: T) -> T {
         if self.manifest_kind.is_some() { manifest } else { design }
     }
 
     /// Formats a field and its value: `cpu = 4` in a design, `cpu: 4` in a manifest.
-    pub(super) fn setting(&self, field: &str, value: impl Display) -> String {
+    pub(crate) fn setting(&self, field: &str, value: impl Display) -> String {
         let key = if field == "shm" { "sizeLimit" } else { field };
         self.by_syntax(format!("{field} = {value}"), format!("{key}: {value}"))
     }
 
-    /// Formats a size: `16GiB` in a design, `16Gi` in a manifest.
-    pub(super) fn size(&self, size: Quantity) -> String {
-        self.by_syntax(size.to_string(), format_amount("memory", size.whole()))
-    }
-
     /// Formats an access mode: `read_write_once` in a design, `ReadWriteOnce` in a manifest.
-    pub(super) fn access_mode(&self, access: Access) -> &'static str {
+    pub(crate) fn access_mode(&self, access: Access) -> &'static str {
         let mode = ACCESS_MODES.into_iter().find(|(_, mode)| *mode == access);
         self.by_syntax(access.as_str(), mode.map_or(access.as_str(), |(name, _)| name))
     }
@@ -39,12 +32,12 @@ impl Origin {
 
 impl Workload {
     /// Names the workload in a message. A manifest object is named by its kind.
-    pub(super) fn subject(&self) -> String {
+    pub(crate) fn subject(&self) -> String {
         self.part_subject(&self.name)
     }
 
     /// Names one role of the workload in a message.
-    pub(super) fn part_subject(&self, name: &str) -> String {
+    pub(crate) fn part_subject(&self, name: &str) -> String {
         format!("{} `{name}`", self.at.manifest_kind.as_deref().unwrap_or("workload"))
     }
 }
