@@ -13,9 +13,9 @@ use crate::lang::unknowns::DerivedDefaults;
 use crate::lang::{Allowed, Counters, DeferredDrop, Lang, Options, Reference, Value};
 use crate::manifests::Manifest;
 use crate::nodes::Nodes;
-use crate::nodes::attributes::{ClusterAttributes, PlanAttributes};
 use crate::rules::levels::Levels;
 use crate::rules::pipeline::{self, Stage};
+use crate::simulate::attributes::{ClusterAttributes, PlanAttributes};
 use crate::syntax::trees::Trees;
 use crate::topology::Topology;
 use crate::{design, elaborate, inventory, lang, lock, manifests, nodes, rules, topology};
@@ -383,7 +383,7 @@ impl Planned {
         let garbage = request.session.and_then(|session| session.garbage.take());
         parallel::join(
             is_large && garbage.is_some(),
-            || crate::simulate::placement::place(&design, &manifests, &mut nodes),
+            || crate::nodes::placement::place(&design, &manifests, &mut nodes),
             || drop(garbage),
         );
         Self { design, topology, manifests, nodes, addons, parsed_lock, passed_rules }

@@ -6,8 +6,8 @@ use serde_json::Value;
 
 use super::{Addons, Context, Release, pods};
 use crate::design::{Design, HostId, StorageId, StorageWord};
+use crate::nodes::AddonClaim;
 use crate::nodes::PodShape;
-use crate::simulate::failures::AddonClaim;
 
 /// The pods that connect to a storage's data network to create volumes. Sources: Rook, "Network
 /// Providers", and `CreateVolume` of each CSI driver.

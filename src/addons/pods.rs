@@ -16,8 +16,8 @@ use crate::design::{
     Addon, Ceph, Controller, GatewayController, HostId, PartKind, PoolId, Storage,
 };
 use crate::nodes::PodShape;
-use crate::simulate::placement::addons::DAEMON_SET;
-use crate::simulate::placement::label;
+use crate::nodes::placement::addons::DAEMON_SET;
+use crate::nodes::placement::label;
 
 /// The CPU and memory requests of an agentgateway pod.
 pub const GATEWAY_REQUESTS: [(&str, &str); 2] = [("cpu", "100m"), ("memory", "128Mi")];

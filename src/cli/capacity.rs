@@ -19,12 +19,12 @@ use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Quantity};
 use crate::design::Gateway;
 use crate::design::{HostId, Pool, PoolId};
+use crate::nodes::placement::Proof;
+use crate::nodes::queues::order::Dependence;
 use crate::nodes::resources::in_bytes;
 use crate::nodes::{Nodes, PodShape, format_amount};
 use crate::project::{self, Overlay, Target};
 use crate::simulate::failures::Dependencies;
-use crate::simulate::placement::Proof;
-use crate::simulate::queues::order::Dependence;
 
 #[derive(Args)]
 pub struct Arguments {

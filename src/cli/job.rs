@@ -16,7 +16,7 @@ use crate::lower::kubernetes::workloads::is_shared;
 use crate::lower::object::Document;
 use crate::lower::{self, yaml};
 use crate::manifests::identity::ObjectId;
-use crate::simulate::queues::ledger::Ledger;
+use crate::nodes::queues::ledger::Ledger;
 
 #[derive(Args)]
 pub struct Arguments {

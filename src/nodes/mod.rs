@@ -1,15 +1,16 @@
 //! The Kubernetes view of a design: node labels, taints and resources, the pod shapes of each
-//! workload, and the hosts on which `simulate` has placed them.
+//! workload, and the hosts on which they are admitted and placed.
 
 pub mod admission;
-pub mod attributes;
 pub(crate) mod clouds;
 pub(crate) mod defaults;
 pub(crate) mod dra;
 pub(crate) mod filter;
 pub mod levels;
 pub(crate) mod patched;
+pub mod placement;
 pub(crate) mod pods;
+pub mod queues;
 pub(crate) mod registration;
 pub mod resources;
 pub mod runtime;
@@ -20,15 +21,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::design::{
-    Defaults, Design, Host, HostId, Level, Pool, PoolId, PoolRole, System, Taint, TaintEffect,
-    Workload, devices,
+    Defaults, Design, Host, HostId, Level, Pool, PoolId, PoolRole, StorageId, System, Taint,
+    TaintEffect, Workload, devices,
 };
 use crate::manifests::Manifest;
 use crate::topology::Topology;
 
-pub use crate::simulate::failures::AddonClaim;
 #[doc(hidden)]
-pub use crate::simulate::{collectives, placement, queues};
+pub use crate::simulate::{attributes, collectives};
 pub use pods::PodShape;
 pub(crate) use pods::{SIDECAR_MEMORY, SIDECAR_MILLICORES};
 use resources::amount;
@@ -67,6 +67,22 @@ pub struct NodeShape {
     pub capacity: Resources,
     /// The resources available to pods.
     pub allocatable: Resources,
+}
+
+/// A storage that the pods of an add-on connect to.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct AddonClaim {
+    /// The name of the pods, such as `kube-prometheus-stack/prometheus`.
+    pub pods: String,
+    /// The hosts on which they can run.
+    pub hosts: Arc<[HostId]>,
+    /// The storage.
+    pub storage: StorageId,
+    /// The part of the storage.
+    pub part: Option<usize>,
+    /// Whether the pods have a volume. If not, they only manage the storage.
+    pub has_volume: bool,
 }
 
 /// The cluster's nodes and the pods placed on them.

@@ -11,7 +11,7 @@ use crate::base::compact::Order as _;
 use crate::base::names::count_of;
 use crate::manifests::pods::Amounts;
 use crate::manifests::yaml::Node;
-use crate::simulate::placement::search::Task;
+use crate::nodes::placement::search::Task;
 
 const MOST_PODS_PER_NODE: usize = 1024;
 

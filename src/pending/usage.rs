@@ -6,8 +6,8 @@ use crate::base::names::some_of;
 use crate::design::QueueId;
 use crate::manifests::pods::quantity;
 use crate::manifests::yaml::Node;
-use crate::simulate::queues::ledger::Ledger;
-use crate::simulate::queues::quotas::{self, Limit, Quotas};
+use crate::nodes::queues::ledger::Ledger;
+use crate::nodes::queues::quotas::{self, Limit, Quotas};
 
 /// Sums of amounts up to this size cannot overflow.
 const LARGEST: i128 = 1 << 90;

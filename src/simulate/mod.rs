@@ -1,10 +1,8 @@
-//! Predicts what the cluster does with the nodes and pods of a design: placement, admission by
-//! queues, failures and the time that training takes.
+//! Predicts what the placed pods of a design do: how they fail, start, train and serve.
 
+pub mod attributes;
 pub mod collectives;
 pub(crate) mod failures;
-pub mod placement;
-pub mod queues;
 pub(crate) mod ranks;
 pub(crate) mod serving;
 pub(crate) mod startup;

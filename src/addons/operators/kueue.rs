@@ -9,13 +9,13 @@ use crate::addons::Context;
 use crate::base::compact::{Order as _, map_of};
 use crate::base::folder::Folder;
 use crate::design::{Defaults, Design, Scheduler, WorkloadWord};
+use crate::nodes::queues::quotas::configures_kueue;
 use crate::nodes::resources::device_class;
 use crate::objects::kinds::openshift::{
     Admission, GangScheduling, Integrations, Kueue, KueueConfig, KueueSpec, WorkloadManagement,
 };
 use crate::objects::object::{Document, ObjectBuilder};
 use crate::objects::yaml;
-use crate::simulate::queues::quotas::configures_kueue;
 use crate::simulate::startup;
 use crate::versions::{self, packages};
 

@@ -6,11 +6,11 @@ use super::display_amount;
 use crate::base::Table;
 use crate::base::compact::map_of;
 use crate::design::{Design, Queue, QueueId, Scheduler};
+use crate::nodes::queues::Obstacle;
+use crate::nodes::queues::ledger::format_thousandths;
+use crate::nodes::queues::quotas::{Limit, Quota};
+use crate::nodes::queues::requests::Request;
 use crate::nodes::{Nodes, format_amount};
-use crate::simulate::queues::Obstacle;
-use crate::simulate::queues::ledger::format_thousandths;
-use crate::simulate::queues::quotas::{Limit, Quota};
-use crate::simulate::queues::requests::Request;
 
 /// One resource of a queue in one flavor.
 struct Row<'a> {

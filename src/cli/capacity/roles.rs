@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 use crate::Compilation;
 use crate::design::{PoolId, PoolRole, StorageId};
 use crate::nodes::PodShape;
+use crate::nodes::placement::addons::DAEMON_SET;
 use crate::nodes::resources::{in_bytes, is_gpu};
 use crate::rules::{self, Need};
-use crate::simulate::placement::addons::DAEMON_SET;
 use crate::simulate::training::Step;
 
 struct Role {

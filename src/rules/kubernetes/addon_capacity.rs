@@ -6,9 +6,9 @@ use crate::base::quantity::format_bytes;
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Suggest as _, Workload, WorkloadId, WorkloadWord};
 use crate::nodes::PodShape;
+use crate::nodes::placement::{Proof, addons::DAEMON_SET};
 use crate::rules::workloads::room::{Room, memory, role_prefix};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, workloads};
-use crate::simulate::placement::{Proof, addons::DAEMON_SET};
 
 pub static RULE: Rule = Rule {
     code: "AIC1412",

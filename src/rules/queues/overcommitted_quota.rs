@@ -5,9 +5,9 @@ use crate::base::names::{count_of, grouped, list_of};
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::PoolId;
 use crate::manifests::kinds;
+use crate::nodes::queues::quotas::Quota;
 use crate::nodes::resources::gpus_of_pool;
 use crate::rules::{Check::Plain, Context, Rule};
-use crate::simulate::queues::quotas::Quota;
 
 pub static RULE: Rule = Rule {
     code: "AIC1101",

@@ -7,9 +7,9 @@ use crate::design::{
     Allocation, Cluster, Level, Origin, PoolId, Preemption, Queue, QueueId, Reclaim, Scheduler,
     Workload, WorkloadKind, WorkloadWord,
 };
+use crate::nodes::queues::quotas::default_priority;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule};
-use crate::simulate::queues::quotas::default_priority;
 use crate::versions::Feature;
 
 pub static RULE: Rule = Rule {

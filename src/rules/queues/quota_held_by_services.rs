@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use crate::base::names::{count_of, grouped};
 use crate::base::{Diagnostic, Report, Severity};
 use crate::design::{Preemption, Queue, QueueId, Workload};
+use crate::nodes::queues::Share;
 use crate::nodes::resources::is_gpu;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, workloads};
-use crate::simulate::queues::Share;
 
 pub static RULE: Rule = Rule {
     code: "AIC1109",

@@ -4,10 +4,10 @@ use super::List;
 use crate::design::{Existing, GpuVendor};
 use crate::manifests::kinds;
 use crate::nodes::admission::certainly_selects;
+use crate::nodes::placement::Proof;
 use crate::rules::Context;
 use crate::rules::gpus::cuda_version::names_toolkit;
 use crate::rules::workloads::model_does_not_fit::missing_fact;
-use crate::simulate::placement::Proof;
 use crate::simulate::training::Step;
 
 pub(super) fn add(cx: &Context, list: &mut List) {

@@ -4,8 +4,8 @@ use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{
     Access, Edit, Mount, PartKind, Storage, StorageKind, Suggest as _, Volume, Workload,
 };
+use crate::nodes::placement::volumes::{SharedClaim, Sharing};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
-use crate::simulate::placement::volumes::{SharedClaim, Sharing};
 
 pub static RULE: Rule = Rule {
     code: "AIC1201",

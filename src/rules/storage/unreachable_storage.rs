@@ -4,9 +4,9 @@ use crate::base::names::{count_of, some_of};
 use crate::base::{Diagnostic, Severity};
 use crate::design::drivers::Transport;
 use crate::design::{HostId, Pool, PoolRole, Storage, StorageId, Suggest as _, VolumeId};
+use crate::nodes::placement::restart::Owner;
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
 use crate::simulate::failures::{Claims, Unreachable};
-use crate::simulate::placement::restart::Owner;
 use crate::topology::graph::{Gap, Graph, Server};
 
 pub static RULE: Rule = Rule {

@@ -5,9 +5,9 @@ use crate::manifests::kinds;
 use crate::manifests::yaml::Node;
 use crate::manifests::{Object, Pods};
 use crate::nodes::PodShape;
+use crate::nodes::queues::ledger::Ledger;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
-use crate::simulate::queues::ledger::Ledger;
 
 pub static RULE: Rule = Rule {
     code: "AIC1013",

@@ -4,9 +4,9 @@ use crate::base::names::count_of;
 use crate::base::{Diagnostic, Id, Report, Severity, Span};
 use crate::design::{Level, Pool, Workload};
 use crate::nodes::levels;
+use crate::nodes::queues::requests::Request;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule, report_all};
-use crate::simulate::queues::requests::Request;
 
 pub static RULE: Rule = Rule {
     code: "AIC1003",

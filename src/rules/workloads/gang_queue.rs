@@ -5,14 +5,14 @@ use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::design::{Controller, Scheduler, WorkloadKind, WorkloadWord};
 use crate::manifests::Object;
 use crate::manifests::kinds;
+use crate::nodes::queues::Share;
+use crate::nodes::queues::ledger::{Ledger, Shortfall, format_thousandths};
+use crate::nodes::queues::quotas::Quota;
+use crate::nodes::queues::requests::Request;
 use crate::rules::manifest_query::{ManifestPods, has_stages};
 use crate::rules::programs::{gpus, is_gpu};
 use crate::rules::queues::guaranteed_gpus;
 use crate::rules::{Check::Plain, Context, Rule};
-use crate::simulate::queues::Share;
-use crate::simulate::queues::ledger::{Ledger, Shortfall, format_thousandths};
-use crate::simulate::queues::quotas::Quota;
-use crate::simulate::queues::requests::Request;
 
 pub static RULE: Rule = Rule {
     code: "AIC1005",

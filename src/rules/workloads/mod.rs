@@ -43,9 +43,9 @@ use crate::base::Diagnostic;
 use crate::base::names::count_of;
 use crate::design::{Pool, Workload, WorkloadWord};
 use crate::nodes::PodShape;
-use crate::simulate::placement::Proof;
-use crate::simulate::placement::addons::DAEMON_SET;
-use crate::simulate::queues::requests::Request;
+use crate::nodes::placement::Proof;
+use crate::nodes::placement::addons::DAEMON_SET;
+use crate::nodes::queues::requests::Request;
 
 /// The workload rules, sorted by code.
 pub static RULES: &[&Rule] = &[

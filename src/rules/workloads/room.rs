@@ -2,8 +2,8 @@
 
 use crate::design::{Edit, HostId, Workload};
 use crate::nodes::PodShape;
+use crate::nodes::placement::addons::DAEMON_SET;
 use crate::rules::Context;
-use crate::simulate::placement::addons::DAEMON_SET;
 
 pub(in crate::rules) struct Room {
     pub millicores: i128,

@@ -9,25 +9,10 @@ use crate::base::Span;
 use crate::design::{Design, FabricId, HostId, PoolRole, StorageId, Workload};
 use crate::manifests::yaml::Node;
 use crate::manifests::{Manifest, Object, Pods, volumes};
+use crate::nodes::AddonClaim;
+use crate::nodes::placement::restart::Owner;
 use crate::nodes::{Nodes, PodShape, resources};
-use crate::simulate::placement::restart::Owner;
 use crate::topology::graph::{Gap, Graph, Server};
-
-/// A storage that the pods of an add-on connect to.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct AddonClaim {
-    /// The name of the pods, such as `kube-prometheus-stack/prometheus`.
-    pub pods: String,
-    /// The hosts on which they can run.
-    pub hosts: Arc<[HostId]>,
-    /// The storage.
-    pub storage: StorageId,
-    /// The part of the storage.
-    pub part: Option<usize>,
-    /// Whether the pods have a volume. If not, they only manage the storage.
-    pub has_volume: bool,
-}
 
 /// Data on a storage: a volume, a PVC, or a whole storage that has no volume.
 pub(crate) struct Claim {

@@ -8,7 +8,7 @@ use super::{Dependencies, Fate, Outage};
 use crate::base::compact::Order as _;
 use crate::base::names::{count_of, some_of};
 use crate::design::{Design, Workload, WorkloadId};
-use crate::simulate::placement::restart::Owner;
+use crate::nodes::placement::restart::Owner;
 use crate::topology::graph::Durability;
 
 /// One consequence of a failure.

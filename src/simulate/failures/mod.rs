@@ -9,17 +9,16 @@ mod limits;
 mod outage;
 mod survey;
 
-pub use claims::AddonClaim;
 pub(crate) use claims::{Claims, Unreachable};
 pub(crate) use effects::Effect;
 pub(crate) use outage::{Fate, Outage};
 pub(crate) use survey::Case;
 
-use super::placement::restart::{Owner, Restarts};
 use crate::base::endpoint::Endpoint;
 use crate::design::{Design, HostId, StorageId};
 use crate::manifests::Manifest;
 use crate::nodes::Nodes;
+use crate::nodes::placement::restart::{Owner, Restarts};
 use crate::topology::Topology;
 use crate::topology::graph::{Graph, Server};
 

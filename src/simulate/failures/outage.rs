@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::Dependencies;
 use super::claims::{Claim, User};
 use crate::design::{ControlPlane, FabricId, Gateway, HostId, Pool, PoolId, PoolRole, Scheduler};
-use crate::simulate::placement::restart::{Moved, Owner};
+use crate::nodes::placement::restart::{Moved, Owner};
 use crate::topology::graph::{Durability, Graph, Health, Island, most_common};
 
 /// The state of the cluster after a failure. Lists of hosts are sorted.

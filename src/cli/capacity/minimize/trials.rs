@@ -9,9 +9,9 @@ use crate::base::{Severity, Span};
 use crate::cli::CompileArgs;
 use crate::cli::options::{compile_with, options};
 use crate::lang::Options;
+use crate::nodes::placement::Proof;
 use crate::project::Target;
 use crate::rules::levels::is_downgraded;
-use crate::simulate::placement::Proof;
 
 const MOST_TRIALS: usize = 3000;
 pub const FAILED_ASSERT: &str = "AIC0120";

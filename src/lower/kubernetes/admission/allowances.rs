@@ -12,9 +12,9 @@ use crate::lower::kubernetes::scheduling::{gang_priority, priority_name};
 use crate::lower::{Artifacts, patches};
 use crate::manifests::security::CAPABILITIES;
 use crate::manifests::templates::{self, containers};
+use crate::nodes::queues::requests::priority;
 use crate::nodes::resources::format_bytes;
 use crate::nodes::{runtime, selector};
-use crate::simulate::queues::requests::priority;
 
 /// The grace period that every user can ask for.
 const GRACE_SECONDS: i64 = 300;

@@ -19,9 +19,9 @@ use crate::design::schedulers::Membership;
 use crate::design::{Design, Existing};
 use crate::lower::Artifacts;
 use crate::lower::kubernetes::namespaces::is_tenant_only;
+use crate::nodes::queues::namespaces::Namespace;
 use crate::nodes::resources::is_gpu;
 use crate::objects::object::Document;
-use crate::simulate::queues::namespaces::Namespace;
 use crate::versions::Feature;
 
 const NAME: &str = "aic-queue-members";

@@ -17,9 +17,9 @@ use super::super::Input;
 use super::{Backend, cohorts, level_keys, priority_name};
 use crate::base::compact::map_of;
 use crate::design::{self, Design, Origin, Place, Queue, QueueId, Reclaim, Workload};
+use crate::nodes::queues::quotas::{Flavor, Quota, Quotas, flavor_label};
+use crate::nodes::queues::requests::priority;
 use crate::nodes::{PodShape, format_amount, levels};
-use crate::simulate::queues::quotas::{Flavor, Quota, Quotas, flavor_label};
-use crate::simulate::queues::requests::priority;
 
 /// The label that names an object's WorkloadPriorityClass.
 pub const PRIORITY_LABEL: &str = "kueue.x-k8s.io/priority-class";

@@ -18,8 +18,8 @@ use crate::design::{
     WorkloadWord,
 };
 use crate::nodes::PodShape;
-use crate::simulate::queues::quotas::{configures_kueue, default_priority};
-use crate::simulate::queues::requests::priority;
+use crate::nodes::queues::quotas::{configures_kueue, default_priority};
+use crate::nodes::queues::requests::priority;
 
 pub use kueue::{PRIORITY_LABEL, QUEUE_LABEL, TIME_LIMIT_LABEL};
 pub use volcano::network_topology;

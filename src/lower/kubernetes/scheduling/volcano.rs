@@ -15,9 +15,9 @@ use super::super::Input;
 use super::{Backend, gang_priority, gang_size, keeps_borrowed, priority_kind, queued_pools};
 use crate::base::compact::IntoMap as _;
 use crate::design::{Controller, Design, HostId, Level, Pool, PoolId, QueueId, Workload};
+use crate::nodes::queues::quotas::Limit;
 use crate::nodes::resources::{by_claim, device_class};
 use crate::nodes::{PodShape, Resources, agent_selector};
-use crate::simulate::queues::quotas::Limit;
 
 /// Volcano binds pods itself, one PodGroup at a time.
 pub(super) const MODE: Backend = Backend {

@@ -16,9 +16,9 @@ use crate::manifests::pods::Amounts;
 use crate::manifests::yaml::{self, Node};
 use crate::manifests::{Manifest, Object, Pods, kinds};
 use crate::nodes::admission::is_placed;
+use crate::nodes::queues::quotas::default_priority;
+use crate::nodes::queues::requests::priority;
 use crate::nodes::{NodeTaint, PodShape, Resources, gpu_resource, pool_label, resources, runtime};
-use crate::simulate::queues::quotas::default_priority;
-use crate::simulate::queues::requests::priority;
 
 /// Writes a workload's manifest and its patches.
 pub(super) fn lower(input: &Input, manifest: &Manifest, artifacts: &mut Artifacts) {

@@ -14,10 +14,10 @@ use super::{PRIORITY_LABEL, QUEUE_LABEL};
 use crate::design::{Controller, Existing};
 use crate::lower::kubernetes::Input;
 use crate::lower::kubernetes::admission::objects::{mutating, validating};
+use crate::nodes::queues::quotas::default_priority;
 use crate::nodes::resources::is_gpu;
 use crate::objects::kinds::{labelled, strings};
 use crate::objects::object::Document;
-use crate::simulate::queues::quotas::default_priority;
 use crate::versions::Feature;
 
 pub fn all(input: &Input) -> Vec<Document> {

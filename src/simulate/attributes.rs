@@ -3,8 +3,6 @@
 use std::cell::{OnceCell, RefCell};
 use std::sync::Arc;
 
-use super::Nodes;
-use super::resources::shape;
 use crate::base::names::some_of;
 use crate::base::{Dimension, Id, Quantity, Rational};
 use crate::design::{
@@ -12,6 +10,8 @@ use crate::design::{
 };
 use crate::lang::{Attribute, Attributes, Planned, Value};
 use crate::manifests::Manifest;
+use crate::nodes::Nodes;
+use crate::nodes::resources::shape;
 use crate::simulate::failures::Dependencies;
 use crate::simulate::training::{Step, state};
 use crate::topology::analysis::Loss;
@@ -149,8 +149,10 @@ impl Attributes for PlanAttributes {
 
         // The assertions of a deployed design must keep their verdicts.
         if kind == "workload"
-            && let Some(value) =
-                super::defaults::address(&self.design.workloads[crate::base::Id::new(index)], name)
+            && let Some(value) = crate::nodes::defaults::address(
+                &self.design.workloads[crate::base::Id::new(index)],
+                name,
+            )
         {
             return Some(Attribute::Value(value));
         }
@@ -160,7 +162,7 @@ impl Attributes for PlanAttributes {
         {
             return planned;
         }
-        super::defaults::of_field(&self.design, kind, index, name).map(Attribute::Value)
+        crate::nodes::defaults::of_field(&self.design, kind, index, name).map(Attribute::Value)
     }
 }
 

@@ -13,11 +13,11 @@ use crate::base::compact::{IntoMap as _, Order as _};
 use crate::design::schedulers::Lending;
 use crate::design::{Design, Host, HostId, Reclaim, WorkloadId};
 use crate::nodes::Nodes;
-use crate::simulate::queues::Obstacle;
-use crate::simulate::queues::ledger::Ledger;
-use crate::simulate::queues::order::Dependence;
-use crate::simulate::queues::quotas::{Charge, Quota};
-use crate::simulate::queues::requests::Request;
+use crate::nodes::queues::Obstacle;
+use crate::nodes::queues::ledger::Ledger;
+use crate::nodes::queues::order::Dependence;
+use crate::nodes::queues::quotas::{Charge, Quota};
+use crate::nodes::queues::requests::Request;
 
 type Free = Table<Host, Vec<i64>>;
 type Tasks<'a> = BTreeMap<(WorkloadId, usize), &'a Task>;

@@ -4,7 +4,7 @@ use super::requests::Request;
 use crate::design::Design;
 use crate::manifests::Manifest;
 use crate::nodes::Nodes;
-use crate::simulate::placement::{self, Proof};
+use crate::nodes::placement::{self, Proof};
 
 /// Each order is a complete placement, so only this many rotations are tried in each direction.
 const ROTATIONS: usize = 6;
