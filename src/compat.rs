@@ -101,3 +101,18 @@ pub mod hardware {
         NicPort, Psu, SwitchModel, System, TransceiverModel,
     };
 }
+
+/// The items of `schema` that need the types of `design`.
+pub mod schema {
+    pub use crate::design::catalog::*;
+
+    /// Defines a kind's schema and its struct together.
+    pub mod define {
+        pub use crate::design::define::*;
+    }
+
+    /// Prints the schema.
+    pub mod print {
+        pub use crate::design::print::*;
+    }
+}

@@ -92,7 +92,7 @@ fn reference(name: &str) -> Option<String> {
             &stdlib::FILES[file].1[start..end]
         ));
     }
-    if let Some(text) = Some(crate::schema::print::explain(name)).filter(|own| !own.is_empty()) {
+    if let Some(text) = Some(crate::design::print::explain(name)).filter(|own| !own.is_empty()) {
         return Some(text);
     }
 

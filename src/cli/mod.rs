@@ -285,9 +285,9 @@ fn run(command: Command) -> Result<i32, String> {
         Command::Doc(arguments) => doc::run(&arguments),
         Command::Eval(arguments) => eval::run(&arguments),
         Command::Explain(arguments) => explain::run(&arguments),
-        Command::Schema { markdown: false } => print_json(&crate::schema::print::json()),
+        Command::Schema { markdown: false } => print_json(&crate::design::print::json()),
         Command::Schema { markdown: true } => {
-            print_line(crate::schema::print::markdown().trim_end())
+            print_line(crate::design::print::markdown().trim_end())
         }
     }
 }

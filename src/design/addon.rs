@@ -1,7 +1,7 @@
 //! The `addon` and `patch` declarations, which customize the bundle.
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 
 shape! {
     Addon = "addon", "A Helm release. The name of a built-in add-on, such as `gpu_operator`, \

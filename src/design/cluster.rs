@@ -1,7 +1,7 @@
 //! The `cluster` and `control_plane` declarations.
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 use crate::schema::{Models, Type, model};
 
 shape! {

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use serde_json::{Map, Value, json};
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 use crate::versions::{self, Chart};
 
 models! {

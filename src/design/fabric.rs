@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 use crate::schema::{Group, MOST, RATE, RATIO, Type};
 
 /// A port of a host.

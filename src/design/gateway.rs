@@ -1,7 +1,7 @@
 //! The `gateway` declaration, which configures ingress.
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 
 shape! {
     Gateway = "gateway", "An entry point for traffic from outside the cluster: an IP address and \

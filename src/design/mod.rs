@@ -8,9 +8,11 @@
 mod addon;
 pub(crate) mod api_endpoint;
 mod behaviors;
+pub(crate) mod catalog;
 pub(crate) mod ceph_daemons;
 mod cluster;
 mod controllers;
+pub(crate) mod define;
 pub(crate) mod devices;
 pub(crate) mod disks;
 pub(crate) mod distributions;
@@ -33,6 +35,7 @@ mod order;
 mod ownership;
 pub(crate) mod parts;
 mod pool;
+pub(crate) mod print;
 mod products;
 mod racks;
 mod reach;
@@ -106,7 +109,7 @@ pub type VolumeId = Id<Volume>;
 /// The ID of a switch that is declared directly in a rack.
 pub type RackSwitchId = Id<RackSwitch>;
 
-use crate::schema::define::Named;
+use crate::design::define::Named;
 
 macro_rules! named {
     ($($kind:ident $($word:literal),*;)*) => {

@@ -1,7 +1,7 @@
 //! The `model` declaration: the shape of a language model.
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 use crate::schema::{Models, Type};
 
 shape! {

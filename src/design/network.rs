@@ -3,8 +3,8 @@
 use serde::Serialize as _;
 
 use super::*;
+use crate::design::define::*;
 use crate::schema::MOST;
-use crate::schema::define::*;
 
 shape! {
     Network = "network", "An IP subnet on a fabric." {

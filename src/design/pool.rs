@@ -1,7 +1,7 @@
 //! The `pool` declaration: the Kubernetes configuration of a group of hosts.
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 use crate::schema::{BYTES, MOST, Type};
 
 shape! {

@@ -3,7 +3,7 @@
 
 use super::*;
 use crate::base::Rational;
-use crate::schema::define::*;
+use crate::design::define::*;
 use crate::schema::{BYTES, CUSTOM_WORDS, FLOPS, Models, POWER, RATE, Type};
 
 shape! {

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::base::quantity::to_f64;
-use crate::schema::define::*;
+use crate::design::define::*;
 use crate::schema::{BYTES, LEAST, MOST, Models, POWER, Type, UNITS};
 
 shape! {

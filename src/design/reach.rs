@@ -1,7 +1,7 @@
 //! Egress settings: `reaches` on workloads and queues, and the cluster's `proxy`.
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 
 shape! {
     Reaches = "reaches", "Allowed egress, in addition to DNS, the API server and the pods' \

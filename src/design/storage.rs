@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::drivers::Transport;
 use super::*;
 use crate::base::endpoint::Endpoint;
-use crate::schema::define::*;
+use crate::design::define::*;
 use crate::schema::{BYTES, MOST, RATE};
 
 shape! {

@@ -1,7 +1,7 @@
 //! The `switch` product model.
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 use crate::schema::{CUSTOM_WORDS, Group, Models, RATE, Type};
 
 shape! {

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 use crate::schema::{Models, Type};
 
 shape! {

@@ -1,7 +1,7 @@
 //! The `topology` block of a fabric.
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 
 models! {
     /// The topology type and its type-specific fields. The planner calculates unset counts.

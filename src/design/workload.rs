@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use serde::Serialize;
 
 use super::*;
-use crate::schema::define::*;
+use crate::design::define::*;
 use crate::schema::{LEAST, MOST};
 
 /// An amount of a resource: whole units, or bytes.

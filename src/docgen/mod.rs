@@ -10,10 +10,11 @@ use std::collections::BTreeMap;
 use crate::Compilation;
 use crate::base::compact::{IntoMap as _, Order as _};
 use crate::base::escape::markup;
+use crate::design::catalog;
+use crate::design::print;
 use crate::lang::codes::LANGUAGE;
 use crate::lang::stdlib;
 use crate::rules::{self, Rule};
-use crate::schema::{self, print};
 use crate::syntax::ast::{Item, ItemKind};
 use markup::{Links, html};
 
@@ -55,7 +56,7 @@ impl Page {
 /// Returns all files of the documentation site, keyed by path. Includes pages for `design` if it is
 /// given.
 pub fn site(design: Option<&Compilation>) -> BTreeMap<String, String> {
-    let kinds: Vec<&str> = schema::KINDS.iter().map(|kind| kind.name).collect();
+    let kinds: Vec<&str> = catalog::KINDS.iter().map(|kind| kind.name).collect();
     let links = Links { kinds: &kinds };
     let mut pages = design.map_or_else(Vec::new, |design| design_pages(design, &links));
     pages.extend(
@@ -89,7 +90,7 @@ fn reference(links: &Links) -> Vec<Page> {
 /// Creates the page for a declaration kind from its section in the reference.
 fn kind(section: &str, links: &Links) -> Page {
     let name = section.lines().next().unwrap_or_default();
-    let summary = schema::kind(name).map_or("", |kind| kind.doc).to_owned();
+    let summary = catalog::kind(name).map_or("", |kind| kind.doc).to_owned();
     let (path, text) = (format!("kinds/{name}.html"), format!("# {section}"));
     Page { summary, ..Page::new("Kinds", path, name, &text, links) }
 }

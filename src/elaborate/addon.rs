@@ -3,8 +3,8 @@
 use std::cell::Cell;
 
 use super::{Builder, Reader};
+use crate::design::define::{Shaped, Source};
 use crate::design::{Addon, Served, Workload, WorkloadKind};
-use crate::schema::define::{Shaped, Source};
 
 impl Builder<'_, '_> {
     pub(super) fn addon(&self, r: &Reader<'_, '_>) -> Addon {

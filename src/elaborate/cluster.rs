@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::design::Suggest as _;
-use crate::schema::define::{Shaped as _, Source as _};
+use crate::design::define::{Shaped as _, Source as _};
 
 impl Builder<'_, '_> {
     pub(super) fn cluster(&self, r: &Reader<'_, '_>) -> Cluster {

@@ -5,12 +5,12 @@ use super::needs::Missing;
 use super::server::Server;
 use crate::base::Diagnostic;
 use crate::base::compact::Order as _;
+use crate::design::define::Source;
 use crate::design::devices::Gpus;
 use crate::design::model_fit::{Verdict, fraction_for};
 use crate::design::{
     Design, Engine, GpuVendor, Inference, ServedPort, Workload, WorkloadKind, gpu_choice,
 };
-use crate::schema::define::Source;
 use crate::versions;
 
 pub(super) fn complete(design: &Design, workload: &mut Workload, r: &Reader<'_, '_>) {

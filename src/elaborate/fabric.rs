@@ -2,7 +2,7 @@
 
 use super::needs::Missing;
 use super::*;
-use crate::schema::define::{Shaped as _, Source as _};
+use crate::design::define::{Shaped as _, Source as _};
 
 impl Builder<'_, '_> {
     pub(super) fn fabric(&self, design: &Design, r: &Reader<'_, '_>) -> Fabric {

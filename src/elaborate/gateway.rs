@@ -2,7 +2,7 @@
 
 use super::needs::Missing;
 use super::*;
-use crate::schema::define::Source as _;
+use crate::design::define::Source as _;
 
 impl Builder<'_, '_> {
     pub(super) fn gateway(&self, design: &Design, r: &Reader<'_, '_>) -> Gateway {

@@ -2,9 +2,9 @@
 //! cables and transceivers.
 
 use super::*;
+use crate::design::define::{Shaped, Source as _};
 use crate::lang::systems::LinkValue;
 use crate::lang::value::{DeviceEntry, SystemParts};
-use crate::schema::define::{Shaped, Source as _};
 
 impl<'l> Builder<'_, 'l> {
     /// Returns all products of one kind, from both the standard library and user files.

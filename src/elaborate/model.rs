@@ -3,9 +3,9 @@
 use super::checkpoint::Directory;
 use super::{Builder, Reader};
 use crate::base::Diagnostic;
+use crate::design::define::{Shaped, Source};
 use crate::design::{LanguageModel, Workload, WorkloadWord};
 use crate::lang::{Product, Value};
-use crate::schema::define::{Shaped, Source};
 
 /// Whether a workload may run vLLM or SGLang. Other designs do not load the model library.
 pub(super) fn may_serve(workload: &Workload) -> bool {

@@ -4,7 +4,7 @@
 use super::*;
 use crate::base::names::list_of;
 use crate::design::Suggest as _;
-use crate::schema::define::Source as _;
+use crate::design::define::Source as _;
 
 /// A required field or group that a declaration does not set.
 pub(super) struct Missing {

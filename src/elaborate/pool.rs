@@ -1,7 +1,7 @@
 //! Builds `pool` declarations.
 
 use super::*;
-use crate::schema::define::{Shaped as _, Source as _};
+use crate::design::define::{Shaped as _, Source as _};
 
 /// The only driver branch that supports all GPUs from Pascal to Blackwell. Changing it requires a
 /// new generation of defaults.

@@ -1,7 +1,7 @@
 //! Builds `rack` and `host` declarations.
 
 use super::*;
-use crate::schema::define::{Shaped as _, Source as _};
+use crate::design::define::{Shaped as _, Source as _};
 
 impl Builder<'_, '_> {
     pub(super) fn rack(&self, r: &Reader<'_, '_>) -> Rack {

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::base::compact::IntoMap as _;
-use crate::schema::define::Source;
+use crate::design::define::Source;
 
 /// The body of a declaration, group or product. `T::read` reads the fields of a `T` from it.
 pub(super) struct Reader<'a, 'l> {

@@ -1,7 +1,7 @@
 //! Builds `storage` declarations.
 
 use super::*;
-use crate::schema::define::{Shaped as _, Source as _};
+use crate::design::define::{Shaped as _, Source as _};
 
 impl Builder<'_, '_> {
     pub(super) fn storage(&self, design: &Design, r: &Reader<'_, '_>) -> Storage {

@@ -2,9 +2,9 @@
 
 use super::needs::Missing;
 use super::*;
+use crate::design::define::{Shaped as _, Source as _};
 use crate::design::devices::Gpus;
 use crate::design::gpu_choice;
-use crate::schema::define::{Shaped as _, Source as _};
 
 /// The default size of `/dev/shm`, which NCCL and data loaders use to exchange data. The container
 /// runtime default of 64 MiB is too small for them.

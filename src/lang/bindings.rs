@@ -6,7 +6,7 @@ use super::modules::Module;
 use super::value::{Binding, BindingKind, Declaration, Env, Lazy, name_of};
 use super::{Lang, choices, fault};
 use crate::base::Span;
-use crate::schema;
+use crate::design::catalog;
 use crate::syntax::ast::{Block, Item, ItemKind, Name};
 use crate::syntax::is_word_char;
 
@@ -46,7 +46,7 @@ impl Lang<'_> {
 
     fn bind_declaration(&self, module: &Module, block: &Rc<Block>, docs: Vec<String>, env: &Env) {
         let (kind, name) = (&block.kind, name_of(block));
-        let Some(shape) = schema::KINDS.iter().find(|shape| shape.name == &*kind.text) else {
+        let Some(shape) = catalog::KINDS.iter().find(|shape| shape.name == &*kind.text) else {
             self.offer(&kind.text, choices::for_file);
             self.error(fault::unknown_kind(kind));
             self.bind(module, name, docs, BindingKind::Poison);

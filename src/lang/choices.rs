@@ -6,7 +6,8 @@ use super::value::{Binding, BindingKind, Declaration, Entry, Env, FrameKind, Nod
 use super::{Lang, builtins, kinds, stdlib};
 use crate::base::quantity::UNITS;
 use crate::base::{FileId, Span};
-use crate::schema::{self, Field, Group, Model, Models, Need, Repeat, Shape, Type};
+use crate::design::catalog;
+use crate::schema::{Field, Group, Model, Models, Need, Repeat, Shape, Type};
 use crate::syntax::ast::ItemKind;
 
 /// The identifier that marks the cursor position. No declaration has this name.
@@ -321,7 +322,7 @@ pub(super) fn for_file() -> Vec<Choice> {
         ("param", "Declares a value that can be set on the command line."),
         ("fn", "Declares a function."),
     ];
-    let kinds = schema::KINDS.iter().map(|kind| from_kind(kind));
+    let kinds = catalog::KINDS.iter().map(|kind| from_kind(kind));
     kinds
         .chain(from_words(ITEM_KEYWORDS, ChoiceKind::Keyword))
         .chain(from_words(more, ChoiceKind::Keyword))
@@ -330,7 +331,7 @@ pub(super) fn for_file() -> Vec<Choice> {
 
 /// The fields, groups and declarations that can still be added to a body.
 pub(super) fn for_body(node: &Node) -> Vec<Choice> {
-    let children = node.shape.children.iter().filter_map(|name| schema::kind(name));
+    let children = node.shape.children.iter().filter_map(|name| catalog::kind(name));
     unset_fields(node)
         .map(from_field)
         .chain(available_groups(node).map(from_group))

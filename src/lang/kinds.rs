@@ -1,6 +1,7 @@
 //! The declaration kinds that the language treats specially, and schema queries about kinds.
 
-use crate::schema::{self, Shape};
+use crate::design::catalog;
+use crate::schema::Shape;
 
 pub const BRIDGE: &str = "bridge";
 pub const CAGE: &str = "cage";
@@ -19,28 +20,28 @@ pub const SYSTEM: &str = "system";
 
 /// Whether declarations of a kind are products.
 pub fn is_product(kind: &str) -> bool {
-    schema::PRODUCTS.contains(&kind)
+    catalog::PRODUCTS.contains(&kind)
 }
 
 /// The names of the top-level declaration kinds.
 pub fn names() -> impl Iterator<Item = &'static str> {
-    schema::KINDS.iter().map(|kind| kind.name)
+    catalog::KINDS.iter().map(|kind| kind.name)
 }
 
 /// Whether `inner` can be declared inside `outer`.
 pub fn can_contain(outer: &str, inner: &str) -> bool {
-    schema::kind(outer).is_some_and(|outer| outer.children.contains(&inner))
+    catalog::kind(outer).is_some_and(|outer| outer.children.contains(&inner))
 }
 
 /// The kind that can contain `inner`. Excludes `system`, whose children are devices.
 pub fn parent_kind(inner: &str) -> Option<&'static str> {
-    schema::kind(inner)?;
+    catalog::kind(inner)?;
     names().find(|outer| *outer != SYSTEM && can_contain(outer, inner))
 }
 
 /// The first kind that has a field or group with this name.
 pub fn owner(name: &str) -> Option<&'static str> {
-    Some(schema::KINDS.iter().find(|kind| has_key(kind, name))?.name)
+    Some(catalog::KINDS.iter().find(|kind| has_key(kind, name))?.name)
 }
 
 fn has_key(kind: &Shape, name: &str) -> bool {

@@ -11,7 +11,8 @@ use super::value::{Binding, BindingKind, Declaration, Env, FrameKind, SystemPart
 use super::{Lang, Meaning, fault, import_place, kinds, stdlib};
 use crate::base::Span;
 use crate::base::names::count_of;
-use crate::schema::{self, Type};
+use crate::design::catalog;
+use crate::schema::Type;
 use crate::syntax::ast::Name;
 
 const ALL: &str = "```aic\nall\n```\n\nEvery host. In `attach`, it selects the general-purpose NIC \
@@ -87,7 +88,7 @@ impl Lang<'_> {
             self.add_reference(span, None, || Meaning::Text(ALL.into()));
             return Value::All;
         }
-        if let Some(kind) = schema::KINDS.iter().find(|kind| kind.name == &**name) {
+        if let Some(kind) = catalog::KINDS.iter().find(|kind| kind.name == &**name) {
             return Value::Kind(kind.name);
         }
         self.unknown_name(name, span, env, element);

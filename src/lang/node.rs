@@ -7,7 +7,8 @@ use super::groups::{GroupBlocks, ScopedBlock, gather};
 use super::value::{Declaration, Entry, Node, Slot, SlotSource, name_of};
 use super::{Lang, Meaning, choices, fault, kinds};
 use crate::base::Span;
-use crate::schema::{self, Field, Model, Models, Need, Shape, Type};
+use crate::design::catalog;
+use crate::schema::{Field, Model, Models, Need, Shape, Type};
 use crate::syntax::ast::{Block, Expr, ItemKind, Name};
 
 impl Lang<'_> {
@@ -124,7 +125,7 @@ impl Lang<'_> {
         entry: &Entry,
         object: Option<ObjectId>,
     ) {
-        let Some(shape) = schema::inner_kind(&block.kind.text) else { return };
+        let Some(shape) = catalog::inner_kind(&block.kind.text) else { return };
         let name = name_of(block);
         if let Some(before) = child(node, shape.name, &name.text) {
             self.error(fault::duplicate_child(node, shape.name, name, before.block.head));

@@ -9,7 +9,8 @@ use super::value::{Env, Product, RecordValue, Value};
 use super::variants::RAIL;
 use super::{Lang, choices, fault, kinds};
 use crate::base::Span;
-use crate::schema::{self, Type};
+use crate::design::catalog;
+use crate::schema::Type;
 use crate::syntax::ast::ExprKind;
 use crate::syntax::ast::{Expr, ItemKind, Name};
 
@@ -63,7 +64,7 @@ impl Lang<'_> {
     fn eval_base(&self, base: &Expr, member: &Name, env: &Env) -> Value {
         let ExprKind::Name(name) = &*base.kind else { return self.eval(base, env, None) };
         let declared = |name: &str| self.module_bindings(env.module_id(), name);
-        let kind = schema::kind(name).map(|kind| kind.name);
+        let kind = catalog::kind(name).map(|kind| kind.name);
         let kind = kind
             .filter(|kind| declared(&member.text).iter().any(|b| b.is_kind(kind) || b.is_poison()));
         let mut bindings = declared(name);

@@ -2,7 +2,7 @@
 
 use super::Lang;
 use crate::base::Span;
-use crate::schema::{self, Field, Model, Shape};
+use crate::schema::{Field, Model, Shape};
 
 /// A resolved reference in the source.
 #[derive(Clone, Debug)]
@@ -49,7 +49,7 @@ fn field_text(field: &Field, value: Option<&str>) -> String {
 
 fn head_text(shape: &Shape, model: Option<&Model>, set: &[&str]) -> String {
     let model_name = model.map_or(String::new(), |model| format!(" : {}", model.name));
-    let omitted = schema::print::left_out(shape, model, |name| set.contains(&name));
+    let omitted = crate::design::print::left_out(shape, model, |name| set.contains(&name));
     let defaults = if omitted.is_empty() {
         String::new()
     } else {

@@ -11,7 +11,8 @@ use super::value::{
 };
 use super::{Lang, fault, kinds};
 use crate::base::Span;
-use crate::schema::{self, Shape};
+use crate::design::catalog;
+use crate::schema::Shape;
 use crate::syntax::ast::{Body, Expr, Item, ItemKind, Name};
 
 /// An evaluated link. Its endpoints are indexes into the system's devices. A rack-scale system has
@@ -104,7 +105,7 @@ impl Lang<'_> {
     }
 
     fn read_device(&self, scoped: &ScopedBlock, index: Option<u16>) -> DeviceEntry {
-        let kind = schema::kind(&scoped.block.kind.text).map_or("device", |kind| kind.name);
+        let kind = catalog::kind(&scoped.block.kind.text).map_or("device", |kind| kind.name);
         let index_here = index.map(i64::from);
         let scope = FrameKind::Element { index: index_here, object: None, parent: None };
         let env = scoped.entry.env.with(scope);
@@ -118,8 +119,8 @@ impl Lang<'_> {
 
     /// Reads a device whose kind has no products, such as a `bridge`.
     fn read_plain_device(&self, kind: &'static str, scoped: &ScopedBlock, env: &Env) -> Rc<Node> {
-        let shape = schema::DEVICE_KINDS.iter().find(|shape| shape.name == kind);
-        let shape = shape.copied().unwrap_or(schema::LINK);
+        let shape = catalog::DEVICE_KINDS.iter().find(|shape| shape.name == kind);
+        let shape = shape.copied().unwrap_or(catalog::LINK);
         let entries = self.entries(&items_of(&scoped.block), env);
         self.node(empty(kind, shape, scoped), None, &entries)
     }
@@ -131,7 +132,7 @@ impl Lang<'_> {
         scoped: &ScopedBlock,
         env: Env,
     ) -> (Option<Rc<Product>>, Rc<Node>) {
-        let shape = schema::kind(kind).expect("products are kinds");
+        let shape = catalog::kind(kind).expect("products are kinds");
         let product = self.device_product(shape, scoped, items_of(&scoped.block), env);
         let node = product.as_ref().map_or_else(
             || Rc::new(Node { broken: true, ..empty(kind, shape, scoped) }),
@@ -197,7 +198,7 @@ impl Lang<'_> {
     }
 
     fn medium(&self, name: &Name) -> Option<&'static str> {
-        let medium = schema::MEDIA.iter().copied().find(|known| *known == &*name.text);
+        let medium = catalog::MEDIA.iter().copied().find(|known| *known == &*name.text);
         if medium.is_none() {
             self.error(fault::unknown_medium(name));
         }
@@ -208,7 +209,7 @@ impl Lang<'_> {
     fn link_node(&self, medium: &str, body: Option<&Body>, entry: &Entry) -> Rc<Node> {
         let settings = body.map_or_else(Vec::new, |body| self.entries(&body.items, &entry.env));
         let path = format!("link.{medium}");
-        let empty = Node::empty(schema::LINK, entry.item().span, path.into());
+        let empty = Node::empty(catalog::LINK, entry.item().span, path.into());
         self.node(empty, None, &settings)
     }
 

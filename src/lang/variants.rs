@@ -84,7 +84,7 @@ impl Lang<'_> {
 
     /// Treats a name on the model hub as the declaration `model … { hub = … }`.
     pub(super) fn model_at_hub(&self, hub: Rc<str>, span: Span) -> Value {
-        let Some(shape) = crate::schema::kind("model") else { return Value::Poison };
+        let Some(shape) = crate::design::catalog::kind("model") else { return Value::Poison };
         let env = Env::module(self.std_module.get());
         let mut layer =
             Variant { name: String::new(), items: Vec::new(), env, span, hidden_count: 0 };

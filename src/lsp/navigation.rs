@@ -117,7 +117,7 @@ fn builtin_hover(program: &Program, file: FileId, at: u32) -> Option<(String, Sp
 
 /// The syntax and description of a built-in name.
 fn builtin_docs(word: &str) -> Option<(&str, &str)> {
-    match crate::schema::kind(word) {
+    match crate::design::catalog::kind(word) {
         Some(kind) => Some((word, kind.doc)),
         None => {
             let known = BUILTINS.iter().find(|(name, ..)| *name == word);

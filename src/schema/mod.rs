@@ -1,13 +1,10 @@
 //! The schema of every kind: fields, types, defaults, limits and documentation. Type checking,
 //! defaults, hover, completion and the reference all use this table. Its entries are in `design`,
-//! where they also generate the data structs. See `define` for the syntax.
+//! where they also generate the data structs. See `design::define` for the syntax.
 
-pub mod define;
 pub mod enums;
-pub mod print;
 
 use crate::base::Dimension;
-use enums::*;
 
 /// The type of a field.
 #[derive(Clone, Copy, Debug)]
@@ -234,65 +231,7 @@ impl Shape {
     }
 }
 
-/// The top-level kinds, in the order of the reference.
-pub const KINDS: &[&Shape] = &[
-    &<crate::design::Cluster as define::Shaped>::SHAPE,
-    &<crate::design::Rack as define::Shaped>::SHAPE,
-    &<crate::design::Host as define::Shaped>::SHAPE,
-    &<crate::design::Fabric as define::Shaped>::SHAPE,
-    &<crate::design::Network as define::Shaped>::SHAPE,
-    &<crate::design::ControlPlane as define::Shaped>::SHAPE,
-    &<crate::design::Pool as define::Shaped>::SHAPE,
-    &<crate::design::Storage as define::Shaped>::SHAPE,
-    &<crate::design::Volume as define::Shaped>::SHAPE,
-    &<crate::design::Queue as define::Shaped>::SHAPE,
-    &<crate::design::Workload as define::Shaped>::SHAPE,
-    &<crate::design::Gateway as define::Shaped>::SHAPE,
-    &<crate::design::Addon as define::Shaped>::SHAPE,
-    &<crate::design::Patch as define::Shaped>::SHAPE,
-    &<crate::design::Gpu as define::Shaped>::SHAPE,
-    &<crate::design::Cpu as define::Shaped>::SHAPE,
-    &<crate::design::Nic as define::Shaped>::SHAPE,
-    &<crate::design::Disk as define::Shaped>::SHAPE,
-    &<crate::design::SwitchModel as define::Shaped>::SHAPE,
-    &<crate::design::CableModel as define::Shaped>::SHAPE,
-    &<crate::design::TransceiverModel as define::Shaped>::SHAPE,
-    &<crate::design::System as define::Shaped>::SHAPE,
-    &<crate::design::LanguageModel as define::Shaped>::SHAPE,
-];
-
-/// Kinds that can appear only inside a system.
-pub const DEVICE_KINDS: &[&Shape] = &[
-    &crate::design::BRIDGE,
-    &crate::design::NVSWITCH,
-    &<crate::design::Cage as define::Shaped>::SHAPE,
-];
-
-/// The kinds whose declarations are products.
-pub const PRODUCTS: &[&str] =
-    &["gpu", "cpu", "nic", "disk", "switch", "cable", "transceiver", "system", "model"];
-
-/// The settings of a `link`.
-pub const LINK: &Shape = &<crate::design::Link as define::Shaped>::SHAPE;
-
-/// The media that a link may have.
-pub const MEDIA: &[&str] = LinkMedium::WORDS;
-
-/// Returns the shape of a declaration inside a rack, where a switch is an instance, not a product.
-pub fn inner_kind(name: &str) -> Option<&'static Shape> {
-    if name == "switch" {
-        Some(&<crate::design::RackSwitch as define::Shaped>::SHAPE)
-    } else {
-        kind(name)
-    }
-}
-
-/// Finds a kind by name.
-pub fn kind(name: &str) -> Option<&'static Shape> {
-    KINDS.iter().chain(DEVICE_KINDS).find(|shape| shape.name == name).copied()
-}
-
-const fn field(name: &'static str, ty: Type, need: Need, doc: &'static str) -> Field {
+pub(crate) const fn field(name: &'static str, ty: Type, need: Need, doc: &'static str) -> Field {
     Field { name, ty, need, doc, least: 1, most: MOST }
 }
 
@@ -333,50 +272,5 @@ pub(crate) const CUSTOM_WORDS: Type = Type::List(&Type::AnyWord);
 #[deprecated(since = "0.3.0", note = "use `enums`")]
 pub use enums as words;
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn names_are_unique_and_documented() {
-        fn check(shape: &Shape) {
-            let models: &[Model] = match shape.models {
-                Models::Choice(models, _) => models,
-                _ => &[],
-            };
-            for model in models.iter().map(Some).chain([None]) {
-                // A computed attribute can share a group's name, as `pool.memory` does. Expressions
-                // read the attribute, and declarations set the group.
-                let settable =
-                    shape.fields_of(model).filter(|f| f.need != Need::Computed).map(|f| f.name);
-                let mut names: Vec<&str> =
-                    settable.chain(shape.groups_of(model).map(|g| g.shape.name)).collect();
-                let count = names.len();
-                names.sort_unstable();
-                names.dedup();
-                assert_eq!(count, names.len(), "{} has a duplicate name", shape.name);
-            }
-            for field in shape.fields {
-                assert!(!field.doc.is_empty(), "{}.{} has no doc", shape.name, field.name);
-            }
-            shape.groups.iter().for_each(|group| check(group.shape));
-        }
-        KINDS.iter().chain(DEVICE_KINDS).for_each(|shape| check(shape));
-    }
-
-    #[test]
-    fn defaults_are_expressions() {
-        for shape in KINDS {
-            for field in shape.fields {
-                if let Need::Default(text) = field.need {
-                    assert!(
-                        crate::syntax::parse_expression(crate::base::FileId(0), text).is_some(),
-                        "{}.{}",
-                        shape.name,
-                        field.name
-                    );
-                }
-            }
-        }
-    }
-}
+#[doc(hidden)]
+pub use crate::compat::schema::*;

@@ -2,8 +2,8 @@
 
 use super::{duplicate, unknown};
 use crate::base::{Diagnostic, Span};
+use crate::design::catalog;
 use crate::lang::value::{Declaration, Value};
-use crate::schema;
 use crate::syntax::ast::{Expr, Name};
 
 /// A count makes the design exceed the declaration limit.
@@ -49,7 +49,7 @@ pub fn device_without_model(kind: &str, name: &str, head: Span) -> Diagnostic {
 
 pub fn unknown_medium(medium: &Name) -> Diagnostic {
     let message = format!("unknown link medium `{}`", medium.text);
-    unknown("AIC0206", message, &medium.text, medium.span, schema::MEDIA)
+    unknown("AIC0206", message, &medium.text, medium.span, catalog::MEDIA)
 }
 
 /// A link endpoint is outside the link's system.

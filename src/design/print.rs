@@ -4,7 +4,8 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
-use super::*;
+use super::catalog::*;
+use crate::schema::*;
 
 /// Returns every kind with its fields, groups and models as JSON.
 pub fn json() -> Value {
@@ -94,7 +95,7 @@ pub fn markdown() -> String {
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) fn explain(name: &str) -> String {
     let mut search = Search { suffix: format!(".{name}"), out: String::new() };
-    for shape in KINDS.iter().chain(DEVICE_KINDS).chain([&super::LINK]) {
+    for shape in KINDS.iter().chain(DEVICE_KINDS).chain([&LINK]) {
         search.shape("", shape);
     }
     search.out

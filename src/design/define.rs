@@ -49,12 +49,12 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 
-use super::enums::Word;
-use super::{Shape, Type};
 use crate::base::compact::IntoMap as _;
 use crate::base::{Dimension, Id, Quantity, Rational, Span};
 use crate::design::LanguageModel;
 use crate::design::{Amount, Origin, PortRef, SwitchModel, SystemRow};
+use crate::schema::enums::Word;
+use crate::schema::{self, Shape, Type};
 
 /// The body of a declaration or group, from which a struct reads its members. The getters look up
 /// the field `name`. An invalid field returns no value, and its error has already been reported.
@@ -211,7 +211,7 @@ impl<T: Shaped> Shaped for Box<T> {
 /// `models!` if any model has its own fields, and `chosen!` otherwise.
 pub trait Chosen: Sized {
     /// The schema of each model.
-    const MODELS: &'static [super::Model];
+    const MODELS: &'static [schema::Model];
 
     /// Builds the enum from an evaluated body.
     fn read<S: Source>(source: &S) -> Self;
@@ -264,7 +264,7 @@ field_types! {
     /// A user-defined identifier, such as a vendor name.
     OwnWord = Type::AnyWord, String, String::new(), |s, name| s.text(name);
     /// A list of user-defined identifiers.
-    OwnWords = super::CUSTOM_WORDS, Vec<String>, Vec::new(), |s, name| Some(s.texts(name));
+    OwnWords = schema::CUSTOM_WORDS, Vec<String>, Vec::new(), |s, name| Some(s.texts(name));
     /// A list of integers.
     Ints = Type::List(&Type::Int), Vec<i64>, Vec::new(), |s, name| Some(s.ints(name));
     /// A string.
@@ -294,26 +294,26 @@ field_types! {
     ByNetwork = Type::Map(&Type::Ip), BTreeMap<String, IpAddr>, BTreeMap::new(),
         |s, name| Some(s.ip_map(name));
     /// A size in bytes.
-    Bytes = super::BYTES, Quantity, zero(Dimension::Bytes), |s, name| s.quantity(name);
+    Bytes = schema::BYTES, Quantity, zero(Dimension::Bytes), |s, name| s.quantity(name);
     /// A duration.
-    Time = super::TIME, Quantity, zero(Dimension::Time), |s, name| s.quantity(name);
+    Time = schema::TIME, Quantity, zero(Dimension::Time), |s, name| s.quantity(name);
     /// A data rate in bytes per second.
-    Rate = super::RATE, Quantity, zero(Dimension::Rate), |s, name| s.quantity(name);
+    Rate = schema::RATE, Quantity, zero(Dimension::Rate), |s, name| s.quantity(name);
     /// Power in watts.
-    Power = super::POWER, Quantity, zero(Dimension::Power), |s, name| s.quantity(name);
+    Power = schema::POWER, Quantity, zero(Dimension::Power), |s, name| s.quantity(name);
     /// A length in metres.
-    Length = super::LENGTH, Quantity, zero(Dimension::Length), |s, name| s.quantity(name);
+    Length = schema::LENGTH, Quantity, zero(Dimension::Length), |s, name| s.quantity(name);
     /// A mass in kilograms.
-    Mass = super::MASS, Quantity, zero(Dimension::Mass), |s, name| s.quantity(name);
+    Mass = schema::MASS, Quantity, zero(Dimension::Mass), |s, name| s.quantity(name);
     /// A fraction or ratio.
-    Ratio = super::RATIO, Quantity, zero(Dimension::Ratio), |s, name| s.quantity(name);
+    Ratio = schema::RATIO, Quantity, zero(Dimension::Ratio), |s, name| s.quantity(name);
     /// A list of lengths.
-    Lengths = Type::List(&super::LENGTH), Vec<Quantity>, Vec::new(),
+    Lengths = Type::List(&schema::LENGTH), Vec<Quantity>, Vec::new(),
         |s, name| Some(s.quantities(name));
     /// Floating-point operations per second.
-    Flops = super::FLOPS, Quantity, zero(Dimension::Flops), |s, name| s.quantity(name);
+    Flops = schema::FLOPS, Quantity, zero(Dimension::Flops), |s, name| s.quantity(name);
     /// An airflow rate.
-    Airflow = super::AIRFLOW, Quantity, zero(Dimension::Airflow), |s, name| s.quantity(name);
+    Airflow = schema::AIRFLOW, Quantity, zero(Dimension::Airflow), |s, name| s.quantity(name);
     /// The breakout modes of a port.
     Breakouts = Type::List(&Type::Record(&BREAKOUT)), Vec<(i64, Quantity)>, Vec::new(),
         |s, name| Some(s.breakouts(name));
@@ -321,14 +321,14 @@ field_types! {
     OwnNics = Type::List(&Type::Ref(&["nic"])), Vec<u16>, Vec::new(),
         |s, name| Some(s.own_devices(name));
     /// Whole rack units.
-    Units = super::UNITS, i64, 0, |s, name| s.quantity(name).map(units);
+    Units = schema::UNITS, i64, 0, |s, name| s.quantity(name).map(units);
     /// NICs or ports of hosts; GPUs on an NVLink fabric.
     Ports = Type::List(&Type::Port), Vec<PortRef>, Vec::new(), |s, name| s.ports(name);
     /// A switch model.
     Switch = Type::Product("switch"), Arc<SwitchModel>, Arc::default(),
         |s, name| s.switch_model(name);
     /// A list of strings.
-    Texts = super::STRINGS, Vec<String>, Vec::new(), |s, name| Some(s.texts(name));
+    Texts = schema::STRINGS, Vec<String>, Vec::new(), |s, name| Some(s.texts(name));
     /// A list of IP addresses.
     Ips = Type::List(&Type::Ip), Vec<IpAddr>, Vec::new(), |s, name| Some(s.ips(name));
     /// A list of CIDRs.
@@ -421,35 +421,35 @@ impl<T: Named> FieldType for Several<T> {
     }
 }
 
-const BREAKOUT: Shape = super::group(
+const BREAKOUT: Shape = schema::group(
     "breakout",
     "A way to split a port into multiple links.",
     &[
-        super::field("links", Type::Int, super::Need::Required, "Number of links."),
-        super::field("rate", super::RATE, super::Need::Required, "Data rate of each link."),
+        schema::field("links", Type::Int, schema::Need::Required, "Number of links."),
+        schema::field("rate", schema::RATE, schema::Need::Required, "Data rate of each link."),
     ],
 );
 
 /// Defines an informational field for readers and assertions. It has no struct member.
-pub const fn fact(name: &'static str, ty: Type, doc: &'static str) -> super::Field {
-    super::field(name, ty, super::Need::Fact, doc)
+pub const fn fact(name: &'static str, ty: Type, doc: &'static str) -> schema::Field {
+    schema::field(name, ty, schema::Need::Fact, doc)
 }
 
 /// Defines a field that the evaluator reads to customise the product of a declaration.
-pub const fn parameter(name: &'static str, ty: Type, doc: &'static str) -> super::Field {
-    super::field(name, ty, super::Need::Derived("from the system"), doc)
+pub const fn parameter(name: &'static str, ty: Type, doc: &'static str) -> schema::Field {
+    schema::field(name, ty, schema::Need::Derived("from the system"), doc)
 }
 
 /// Defines a group of informational fields.
-pub const fn fact_group(shape: &'static Shape) -> super::Group {
-    super::Group { shape, repeat: super::Repeat::Once, required: false }
+pub const fn fact_group(shape: &'static Shape) -> schema::Group {
+    schema::Group { shape, repeat: schema::Repeat::Once, required: false }
 }
 
 /// Concatenates a shape's shared fields and its own fields.
 pub const fn joined<const N: usize>(
-    common: &[super::Field],
-    specific: &[super::Field],
-) -> [super::Field; N] {
+    common: &[schema::Field],
+    specific: &[schema::Field],
+) -> [schema::Field; N] {
     let mut all = [common[0]; N];
     let mut i = 0;
     while i < N {
@@ -469,18 +469,18 @@ pub fn each_one<S: Source, T: Shaped + Clone>(source: &S, name: &str) -> Vec<T> 
 }
 
 /// Defines a schema-only group that can appear once, for use in `rows`.
-pub const fn once<T: Shaped>() -> super::Group {
-    super::Group { shape: &T::SHAPE, repeat: super::Repeat::Once, required: false }
+pub const fn once<T: Shaped>() -> schema::Group {
+    schema::Group { shape: &T::SHAPE, repeat: schema::Repeat::Once, required: false }
 }
 
 /// Defines a schema-only group with an element count, for use in `rows`.
-pub const fn array<T: Shaped>() -> super::Group {
-    super::Group { shape: &T::SHAPE, repeat: super::Repeat::Array, required: false }
+pub const fn array<T: Shaped>() -> schema::Group {
+    schema::Group { shape: &T::SHAPE, repeat: schema::Repeat::Array, required: false }
 }
 
 /// Defines a repeatable, named, schema-only group, for use in `rows`.
-pub const fn named<T: Shaped>() -> super::Group {
-    super::Group { shape: &T::SHAPE, repeat: super::Repeat::Named, required: false }
+pub const fn named<T: Shaped>() -> schema::Group {
+    schema::Group { shape: &T::SHAPE, repeat: schema::Repeat::Named, required: false }
 }
 
 /// The name of a field in the language: the member name, unless `as` overrides it.
