@@ -35,51 +35,37 @@
 #![deny(missing_docs)]
 #![forbid(unsafe_code)]
 
-mod addons;
-pub mod base;
-pub mod bundle;
-mod bundle_rules;
-pub mod check;
-#[cfg(not(target_arch = "wasm32"))]
-pub mod cli;
-pub mod compare;
-mod compat;
-mod compile;
-pub mod design;
-pub mod disk;
-pub mod docgen;
-mod elaborate;
-pub mod evidence;
-pub mod export;
-mod flows;
-pub mod format;
-pub mod import;
-#[cfg(not(target_arch = "wasm32"))]
-mod inputs;
-pub mod inventory;
-pub mod lang;
-pub mod lock;
-pub mod lower;
-pub mod lsp;
-pub mod manifests;
-pub mod nodes;
-mod objects;
-pub mod openapi;
-mod pending;
-pub mod picture;
-pub mod project;
-#[cfg(not(target_arch = "wasm32"))]
-pub mod revision;
-pub mod rules;
-pub mod schema;
-mod simulate;
-pub mod syntax;
-pub mod topology;
-pub mod verify;
-pub mod versions;
+// The parts, in order. Each imports only the parts above it. The blank lines stop rustfmt from
+// sorting them.
+mod support;
 
-pub use check::{Checked, check};
-pub use compile::{Compilation, choices, compile, compile_with_references};
+mod language;
+
+mod k8s;
+
+mod plan;
+
+pub mod rules;
+
+mod generate;
+
+mod observe;
+
+pub mod compare;
+
+mod app;
+
+// The released paths. Code in this crate uses the paths of the parts.
+#[cfg(not(target_arch = "wasm32"))]
+pub use app::{cli, revision};
+pub use app::{docgen, lsp};
+pub use generate::compile::{Compilation, choices, compile, compile_with_references};
+pub use generate::{Checked, bundle, check, export, lower, picture, project};
+pub use k8s::{manifests, openapi};
+pub use language::{design, format, lang, schema, syntax};
+pub use observe::{evidence, import, verify};
+pub use plan::{inventory, lock, nodes, topology};
+pub use support::{base, disk, versions};
 
 #[doc(hidden)]
 #[deprecated(since = "0.3.0", note = "use `openapi`")]
@@ -95,5 +81,5 @@ pub use docgen as site;
 
 #[doc(hidden)]
 pub mod build {
-    pub use crate::elaborate::{design, switch_models};
+    pub use crate::language::elaborate::{design, switch_models};
 }

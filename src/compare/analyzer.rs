@@ -16,14 +16,14 @@ use super::objects::{self, Document, Object, kind_of};
 use super::provenance::{Override, Provenance};
 use super::rail_policies;
 use super::{Alias, Change, ChangeKind, Impact, Plan, Side, Texts, Touched, charts, scope, tables};
-use crate::base::bundle_path::{Area, BundlePath, PLAN};
-use crate::base::folder::Folder;
-use crate::base::names::some_of;
 use crate::compare::subject::{Setting, Subject};
-use crate::design::distributions::K3S_CLASS;
-use crate::lower::provision::{InstallPlan, PATH};
-use crate::manifests::identity::ObjectId;
-use crate::manifests::kinds;
+use crate::generate::lower::provision::{InstallPlan, PATH};
+use crate::k8s::manifests::identity::ObjectId;
+use crate::k8s::manifests::kinds;
+use crate::language::design::distributions::K3S_CLASS;
+use crate::support::base::bundle_path::{Area, BundlePath, PLAN};
+use crate::support::base::folder::Folder;
+use crate::support::base::names::some_of;
 
 /// The field that records an object's move to another Kustomization or Application.
 pub(super) const OWNER_FIELD: &str = "kustomization";
@@ -362,7 +362,7 @@ impl ImpactAnalyzer<'_> {
 
         let [old, new] = sides.map(|object| {
             let mut value = object.value.clone();
-            crate::openapi::add_list_defaults(&mut value);
+            crate::k8s::openapi::add_list_defaults(&mut value);
             value
         });
         fields::compare(&old, &new)
@@ -420,7 +420,7 @@ impl ImpactAnalyzer<'_> {
         let listed = gitops::release(&object.file, &object.value).map(|(release, _)| release);
         let own_folder = || object.file.strip_prefix("install/")?.strip_suffix("/release.yaml");
         let is_new_release = listed.or_else(own_folder).is_some_and(|release| {
-            crate::addons::operators::named(release).is_none()
+            crate::plan::addons::operators::named(release).is_none()
                 && !gitops::installs(self.old, release)
         });
         let selected = rail_policies::selected(&object.value, self.after, self.before);
@@ -486,7 +486,7 @@ impl ImpactAnalyzer<'_> {
                 map.override_of(&own.file, own.index, &field.path.pointer()).is_some()
             })
         };
-        crate::addons::operators::named(release).is_none() || fields.iter().any(is_overridden)
+        crate::plan::addons::operators::named(release).is_none() || fields.iter().any(is_overridden)
     }
 
     /// Whether a PVC is bound statically, or has a StorageClass that is known not to expand it.
@@ -757,7 +757,7 @@ fn source_of(object: &Object) -> Option<&str> {
 }
 
 fn fact_of(object: &Object, when: When) -> &'static Fact {
-    if crate::manifests::kinds::is_namesake(&object.value) {
+    if crate::k8s::manifests::kinds::is_namesake(&object.value) {
         return UNKNOWN;
     }
     if holds_files(object) {
@@ -833,7 +833,7 @@ fn is_inert(field: &Field) -> bool {
             if metadata == "metadata" && annotations == "annotations" =>
         {
             let is_protection =
-                crate::lower::protect::ANNOTATIONS.iter().any(|(name, _)| name == key);
+                crate::generate::lower::protect::ANNOTATIONS.iter().any(|(name, _)| name == key);
             key.ends_with("/source")
                 || key.ends_with("/description")
                 || is_protection && field.old.is_none()
@@ -856,7 +856,8 @@ fn is_inert(field: &Field) -> bool {
             true
         }
         [.., Step::Key(list), _, Step::Key(key)] if list == "ipPools" && field.old.is_none() => {
-            let is_default = |value| crate::addons::operators::calico::is_pool_default(key, value);
+            let is_default =
+                |value| crate::plan::addons::operators::calico::is_pool_default(key, value);
             field.new.as_ref().is_some_and(is_default)
         }
         // A new listener disconnects no client, and the order of these lists has no meaning.
@@ -956,7 +957,7 @@ fn is_unchecked(changed: &Changed, kind: &ChangeKind, fact: Option<&Fact>) -> bo
 
     let has_no_rule = fact.is_some_and(|fact| fact.is(UNKNOWN) || fact.is(overrides::PATCHED));
     let is_users = path.is_in(Folder::Workloads) || path.is_rendered();
-    let is_custom = !crate::openapi::is_built_in(group) || group == "apiextensions.k8s.io";
+    let is_custom = !crate::k8s::openapi::is_built_in(group) || group == "apiextensions.k8s.io";
     let is_removed =
         matches!(kind, ChangeKind::Removed | ChangeKind::Fields { renamed_from: Some(_), .. });
     let can_destroy = matches!(path.area(), Area::Cluster | Area::Install)

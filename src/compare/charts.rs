@@ -7,9 +7,9 @@ use serde_json::Value;
 
 use super::Side;
 use super::releases::{Release, releases};
-use crate::base::Sources;
-use crate::base::bundle_path::RENDERED;
-use crate::manifests::bundled;
+use crate::k8s::manifests::bundled;
+use crate::support::base::Sources;
+use crate::support::base::bundle_path::RENDERED;
 
 /// Runs `helm template` for a release of a bundle.
 pub(crate) type Render<'a> = &'a dyn Fn(&Side, &str, &Release) -> Result<String, String>;
@@ -105,7 +105,7 @@ fn objects(render: Render, side: &Side, name: &str, release: &Release) -> Result
             mask_random(&mut object, &twin.value);
         }
         bundled::set_default_namespace(&mut object, &release.namespace);
-        documents.insert(crate::objects::yaml::text(&object));
+        documents.insert(crate::plan::objects::yaml::text(&object));
     }
     Ok(Vec::from_iter(documents).join("---\n"))
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use super::plan::{Fabric, Named, Plan, Storage};
-use crate::base::names::{count_of, grouped, some_of};
+use crate::support::base::names::{count_of, grouped, some_of};
 
 /// A cluster metric that changed.
 #[derive(Clone, Debug, PartialEq, Serialize)]

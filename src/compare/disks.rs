@@ -9,7 +9,7 @@ use super::impact::{Fact, creation, storage as facts};
 use super::plan::{Host, Storage};
 use super::scripts::DiskTask;
 use super::{Plan, Side};
-use crate::design::disks::DiskRole;
+use crate::language::design::disks::DiskRole;
 
 /// The hosts that have equal disks in `plan.json`.
 #[derive(Debug, Deserialize)]
@@ -179,8 +179,9 @@ pub(super) fn crush_moves<'a>(before: &Plan, after: &'a Plan) -> Vec<CrushMove<'
         Vec::from_iter(keys.into_iter().filter_map(|key| host.labels.get(key))).join("/")
     };
 
-    let deployed =
-        before.hosts_with(crate::design::HostRole::Storage).map(|index| &before.hosts[index]);
+    let deployed = before
+        .hosts_with(crate::language::design::HostRole::Storage)
+        .map(|index| &before.hosts[index]);
     let old = BTreeMap::from_iter(deployed.map(|host| (&host.name, location(host))));
 
     let mut moves = Vec::new();

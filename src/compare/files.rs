@@ -4,8 +4,8 @@ use super::fields::{self, Field};
 use super::objects::{self, Document};
 use super::tables::Table;
 use super::{ChangeKind, Side, Texts, pieces, scripts};
-use crate::base::bundle_path::{BundlePath, PLAN};
-use crate::base::parallel;
+use crate::support::base::bundle_path::{BundlePath, PLAN};
+use crate::support::base::parallel;
 
 /// Bundle metadata, which is excluded from the comparison.
 const METADATA_FILES: [&str; 2] = ["aic.map.json", ".aic-files"];

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::impact::{Fact, hosts as facts};
 use super::{Plan, Side};
-use crate::design::HostRole;
+use crate::language::design::HostRole;
 
 /// What loses its hosts, the hosts that leave, and the consequence.
 pub(super) type Loss = (String, Vec<String>, &'static Fact);

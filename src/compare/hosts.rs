@@ -8,12 +8,12 @@ use serde_json::Value;
 use super::drift::Drift;
 use super::fields::{Path, Step};
 use super::objects::kind_of;
-use crate::Compilation;
-use crate::base::compact::IntoMap as _;
-use crate::design::{Existing, HostId, Pool, PoolId, PoolRole};
-use crate::lower::existing;
-use crate::manifests::pods::quantity;
-use crate::nodes::format_amount;
+use crate::generate::Compilation;
+use crate::generate::lower::existing;
+use crate::k8s::manifests::pods::quantity;
+use crate::language::design::{Existing, HostId, Pool, PoolId, PoolRole};
+use crate::plan::nodes::format_amount;
+use crate::support::base::compact::IntoMap as _;
 
 /// Returns the drift of the nodes in a dump and of the components declared as existing.
 pub fn compare(c: &Compilation, objects: &[Value]) -> Vec<Drift> {
@@ -95,7 +95,7 @@ fn members<'a>(
         let hosts = pool.hosts.iter().map(|host| (*host, &*c.design.hosts[*host].name));
         return hosts.map(|(host, name)| (host, name, nodes.remove(name))).collect();
     };
-    let selector = crate::nodes::selector(&c.design, pool);
+    let selector = crate::plan::nodes::selector(&c.design, pool);
     let is_member = |node: &Value| {
         selector.iter().all(|(key, value)| node["metadata"]["labels"][key] == **value)
     };
@@ -319,8 +319,9 @@ impl NodeComparison<'_> {
 
 /// Formats a taint. Returns `None` for taints that reflect node state.
 fn taint(taint: &Value) -> Option<String> {
-    let key =
-        taint["key"].as_str().filter(|key| !crate::evidence::kubernetes::is_state_taint(key))?;
+    let key = taint["key"]
+        .as_str()
+        .filter(|key| !crate::observe::evidence::kubernetes::is_state_taint(key))?;
     let value = taint["value"]
         .as_str()
         .filter(|value| !value.is_empty())

@@ -12,11 +12,11 @@ use super::drift::is_managed_by_aic;
 use super::fields::{Field, KEYS, Path, Step, name};
 use super::impact::{self, Impact};
 use super::objects::kind_of;
-use crate::base::bundle_path::BundlePath;
-use crate::base::compact::{IntoMap as _, Order as _};
-use crate::manifests::bundled::Object;
-use crate::manifests::identity::ObjectId;
-use crate::manifests::pods::quantity;
+use crate::k8s::manifests::bundled::Object;
+use crate::k8s::manifests::identity::ObjectId;
+use crate::k8s::manifests::pods::quantity;
+use crate::support::base::bundle_path::BundlePath;
+use crate::support::base::compact::{IntoMap as _, Order as _};
 
 const APPLY: &str = "apply the bundle again";
 const FORCE: &str =
@@ -40,13 +40,17 @@ const INTERACTIVE_MANAGERS: [&str; 8] =
 ///
 /// # Errors
 /// Fails if the dump is not a Kubernetes object or list.
-pub fn compare(c: &crate::Compilation, design: &Side, dump: &str) -> Result<Vec<Drift>, String> {
+pub fn compare(
+    c: &crate::generate::Compilation,
+    design: &Side,
+    dump: &str,
+) -> Result<Vec<Drift>, String> {
     compare_with_coverage(c, design, dump).map(|(drift, _)| drift)
 }
 
 /// Like [`compare`], and also states which objects were compared. Fails if there were none.
 pub(crate) fn compare_with_coverage(
-    c: &crate::Compilation,
+    c: &crate::generate::Compilation,
     design: &Side,
     dump: &str,
 ) -> Result<(Vec<Drift>, String), String> {
@@ -55,7 +59,7 @@ pub(crate) fn compare_with_coverage(
     let kinds = BTreeSet::from_iter(live.keys().map(ObjectId::resource));
     let desired = objects_of_bundle(design)?;
     // Missing objects are expected before the first bundle is applied.
-    let is_first = live.keys().any(|id| id.is(crate::manifests::kinds::NAMESPACE))
+    let is_first = live.keys().any(|id| id.is(crate::k8s::manifests::kinds::NAMESPACE))
         && !objects.iter().any(is_managed_by_aic)
         && !c.design.cluster.existing.is_empty();
 
@@ -94,10 +98,10 @@ pub(crate) fn compare_with_coverage(
     }
     let mut coverage = format!(
         "Compared {compared} of the {} in the dump.",
-        crate::base::names::count_of(objects.len(), "object")
+        crate::support::base::names::count_of(objects.len(), "object")
     );
     if !unapplied.is_empty() {
-        let names = crate::base::names::some_of(&unapplied);
+        let names = crate::support::base::names::some_of(&unapplied);
         let _ = write!(coverage, " The bundle is not applied yet, and would add {names}.");
     }
     if !absent.is_empty() {
@@ -155,9 +159,9 @@ fn is_foreign(desired: &Value, live: &Value) -> bool {
 
 /// Reads the JSON or YAML output of `kubectl get`, or a list from the API server.
 fn objects_of_dump(dump: &str) -> Result<Vec<Value>, String> {
-    let mut sources = crate::base::SourceMap::default();
+    let mut sources = crate::support::base::SourceMap::default();
     let file = sources.add("dump", dump);
-    let observed = crate::evidence::Observed::read(&sources, &[file]);
+    let observed = crate::observe::evidence::Observed::read(&sources, &[file]);
     match observed.errors.first() {
         Some((at, error)) => {
             Err(format!("line {}: {error}", sources.position(file, at.start).line))

@@ -8,8 +8,8 @@ use serde_json::Value;
 use super::Side;
 use super::fields::{Field, Path, Step};
 use super::plan::{Host, Plan};
-use crate::lower::plan::machines::Machine;
-use crate::lower::provision::PATH;
+use crate::generate::lower::plan::machines::Machine;
+use crate::generate::lower::provision::PATH;
 
 pub(super) const MIG_LAYOUTS: &str = "kubernetes/gpu/mig-parted-config.yaml";
 pub(super) const MIG_LABEL: &str = "nvidia.com/mig.config";

@@ -1,5 +1,9 @@
 //! Compares two bundles at three levels: cluster metrics, object fields and file contents. Also
 //! classifies the impact of each change on a running cluster.
+//!
+//! - In: two bundles, or a bundle and a dump of a cluster.
+//! - Out: changes with their impacts, losses, reports and the steps of a rollout.
+//! - Not here: reading Git or `aic.accept`, or applying a change.
 
 mod allocators;
 mod analyzer;
@@ -53,14 +57,14 @@ pub use scope::Touched;
 pub(crate) use secrets::hide;
 pub use verdict::Loss;
 
-use crate::base::bundle_path::{BundlePath, PLAN};
-use crate::base::compact::Order as _;
-use crate::base::{Sources, parallel};
 use crate::compare::subject::{Setting, Subject};
-use crate::lower::provision::{self, InstallPlan};
-use crate::manifests::bundled;
-use crate::manifests::identity::ObjectId;
-use crate::manifests::kinds::GroupKind;
+use crate::generate::lower::provision::{self, InstallPlan};
+use crate::k8s::manifests::bundled;
+use crate::k8s::manifests::identity::ObjectId;
+use crate::k8s::manifests::kinds::GroupKind;
+use crate::support::base::bundle_path::{BundlePath, PLAN};
+use crate::support::base::compact::Order as _;
+use crate::support::base::{Sources, parallel};
 
 /// One of the two bundles in a comparison.
 pub struct Side<'a> {
@@ -358,7 +362,7 @@ pub fn pieces(old: &str, new: &str) -> Option<Vec<Piece>> {
     if before.len().max(after.len()) - common_affix_len(&before, &after) > MAX_DIFF_LINES {
         return None;
     }
-    let diff = crate::base::diff::operations(&before, &after);
+    let diff = crate::support::base::diff::operations(&before, &after);
     let changes = diff.iter().filter(|change| change.tag() != DiffTag::Equal);
     Some(changes.map(|change| piece(change, &before, &after)).collect())
 }
@@ -385,7 +389,7 @@ fn common_affix_len(before: &[&str], after: &[&str]) -> usize {
 /// Renders a word diff, using `marked` to format each word.
 pub fn words(old: &str, new: &str, marked: impl Fn(ChangeTag, &str) -> String) -> String {
     let [old, new] = [old, new].map(|text| text.tokenize_words());
-    let operations = crate::base::diff::operations(&old, &new);
+    let operations = crate::support::base::diff::operations(&old, &new);
     let changes = operations.iter().flat_map(|operation| operation.iter_changes(&old, &new));
     changes.map(|change| marked(change.tag(), change.value())).collect()
 }

@@ -8,11 +8,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use serde_json::Value;
 
 use super::blocks;
-use crate::base::bundle_path::BundlePath;
-use crate::base::parallel;
 use crate::compare::subject::Subject;
-use crate::manifests::bundled;
-use crate::manifests::identity::ObjectId;
+use crate::k8s::manifests::bundled;
+use crate::k8s::manifests::identity::ObjectId;
+use crate::support::base::bundle_path::BundlePath;
+use crate::support::base::parallel;
 
 /// A parsed YAML document.
 #[derive(Clone, Debug, PartialEq)]
@@ -292,7 +292,8 @@ impl<'a> RemovedObject<'a> {
     fn is_like(&self, other: &Object) -> bool {
         let [own, new] = [self.object, other].map(|object| {
             let name = BundlePath(&object.file).file_name();
-            let group = object.value["apiVersion"].as_str().map(crate::manifests::kinds::group_of);
+            let group =
+                object.value["apiVersion"].as_str().map(crate::k8s::manifests::kinds::group_of);
             (kind_of(&object.value), group, name.rsplit_once('.').map(|(stem, _)| stem))
         });
         own == new && kind_of(&other.value) != "Node"

@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Deserialize;
 
 use super::flat_map::FlatMap;
-use crate::design::{Distribution, HostRole, Profile, Word as _};
-use crate::manifests::pods::quantity;
+use crate::k8s::manifests::pods::quantity;
+use crate::language::design::{Distribution, HostRole, Profile, Word as _};
 
 /// The contents of `plan.json`.
 #[derive(Debug, Default, Deserialize)]
@@ -18,7 +18,7 @@ pub struct Plan {
     rail_networks: Vec<RailNetwork>,
     pub(super) format: u32,
     /// Empty in plans before 0.6.0.
-    pub(super) machines: Vec<crate::lower::plan::machines::Machine>,
+    pub(super) machines: Vec<crate::generate::lower::plan::machines::Machine>,
     pub(super) dra_devices: Vec<DraDevices>,
     pub cluster: Cluster,
     pub hosts: Vec<Host>,

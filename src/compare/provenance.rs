@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use crate::base::bundle_path::{Area, BundlePath};
+use crate::support::base::bundle_path::{Area, BundlePath};
 
 /// A bundle's source map.
 #[derive(Debug, Default, Deserialize)]

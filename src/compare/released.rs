@@ -6,7 +6,7 @@
 use super::fields::{Field, Step};
 use super::provides::Lost;
 use super::{Change, ChangeKind, Impact, impact};
-use crate::base::folder::Folder;
+use crate::support::base::folder::Folder;
 
 /// The fields of a Deployment that could hide its data or stop it.
 const OF_DEPLOYMENTS: &[&str] = &["image", "replicas", "subPath", "claimName"];

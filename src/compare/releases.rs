@@ -6,10 +6,10 @@ use serde_json::Value;
 
 use super::Side;
 use super::impact::{Fact, gitops, overrides, releases as facts};
-use crate::base::bundle_path::{Area, BundlePath, KUSTOMIZATION};
-use crate::base::folder::Folder;
-use crate::base::version::Version;
-use crate::manifests::bundled::Object;
+use crate::k8s::manifests::bundled::Object;
+use crate::support::base::bundle_path::{Area, BundlePath, KUSTOMIZATION};
+use crate::support::base::folder::Folder;
+use crate::support::base::version::Version;
 
 /// The files in which Flux and Argo CD list releases.
 const LISTS: [&str; 3] = [
@@ -95,7 +95,7 @@ fn git_tags(side: &Side) -> BTreeMap<String, String> {
     let applications = side.objects(LISTS[2]);
 
     let mut tags = BTreeMap::new();
-    for chart in crate::versions::CHARTS.iter().filter(|chart| chart.is_folder()) {
+    for chart in crate::support::versions::CHARTS.iter().filter(|chart| chart.is_folder()) {
         let overlay =
             side.read(&format!("install/{}/{KUSTOMIZATION}", chart.name)).unwrap_or_default();
         let url = format!("{}//{}?ref=", chart.repository, chart.chart);
@@ -224,7 +224,7 @@ pub(super) fn version_risk(name: &str, old: &str, new: &str) -> Option<&'static 
     if skips_minor && STEPWISE.contains(&name) {
         return Some(facts::SKIPPED);
     }
-    let is_built_in = crate::addons::operators::named(name).is_some();
+    let is_built_in = crate::plan::addons::operators::named(name).is_some();
     // A chart can be released again with only another `+build`.
     let is_other = from < to || old.split_once('+').unzip().1 != new.split_once('+').unzip().1;
     is_other.then_some(if is_built_in { facts::UPGRADE } else { overrides::TUNED })
@@ -232,7 +232,9 @@ pub(super) fn version_risk(name: &str, old: &str, new: &str) -> Option<&'static 
 
 /// Other rules judge the removal of a built-in add-on that no StorageClass needs.
 fn removal(name: &str, classes: &[Object]) -> Option<&'static Fact> {
-    let Some(operator) = crate::addons::operators::named(name) else { return Some(facts::REMOVED) };
+    let Some(operator) = crate::plan::addons::operators::named(name) else {
+        return Some(facts::REMOVED);
+    };
     let serves_storage = operator.serves.contains(&Folder::Storage);
     let word = name.trim_start_matches("csi-driver-").split("-provisioner").next().unwrap_or(name);
     let mut provisioners = classes.iter().map(|class| text(&class.value["provisioner"]));

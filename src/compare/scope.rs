@@ -10,11 +10,11 @@ use serde::Serialize;
 use super::impact::Impact;
 use super::plan::{Host, Plan, Volume, Workload};
 use super::{Side, tables};
-use crate::base::bundle_path::{Area, BundlePath, PLAN};
-use crate::base::compact::IntoMap as _;
-use crate::base::folder::Folder;
 use crate::compare::subject::Subject;
-use crate::design::HostRole;
+use crate::language::design::HostRole;
+use crate::support::base::bundle_path::{Area, BundlePath, PLAN};
+use crate::support::base::compact::IntoMap as _;
+use crate::support::base::folder::Folder;
 
 /// The resources that a change affects. Based on the old plan, which describes the running cluster.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

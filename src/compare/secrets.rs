@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use super::fields::{Field, Path, Step};
 use super::{Change, ChangeKind};
-use crate::base::bundle_path::Area;
-use crate::base::redact;
+use crate::support::base::bundle_path::Area;
+use crate::support::base::redact;
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use crate::manifests::identity::ObjectId;
-use crate::manifests::kinds;
+use crate::k8s::manifests::identity::ObjectId;
+use crate::k8s::manifests::kinds;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) enum Subject {

@@ -5,9 +5,9 @@ use serde_json::Value;
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::fields::{Field, Path, Step};
-use crate::base::names::count_of;
-use crate::base::parallel;
-use crate::base::text::split_at_byte;
+use crate::support::base::names::count_of;
+use crate::support::base::parallel;
+use crate::support::base::text::split_at_byte;
 
 /// A CSV table in the bundle.
 pub struct Table {

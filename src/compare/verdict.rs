@@ -5,9 +5,9 @@ use serde::Serialize;
 use super::provenance::Provenance;
 use super::provides::{Lost, Source};
 use super::{Change, ChangeKind, Comparison, Impact, released};
-use crate::base::bundle_path::{Area, BundlePath, PLAN};
-use crate::base::names::{count_of, some_of};
 use crate::compare::subject::Setting;
+use crate::support::base::bundle_path::{Area, BundlePath, PLAN};
+use crate::support::base::names::{count_of, some_of};
 
 /// Something that the old revision provides and the new one does not.
 #[derive(Clone, Debug, Serialize)]
@@ -42,7 +42,7 @@ pub(super) fn checksum(text: &str) -> String {
 
 fn sentence(subject: &str, event: &str) -> String {
     let text = format!("{subject} {event}.").replace(char::is_control, " ");
-    let mut text = crate::base::redact::urls(&text, "***").into_owned();
+    let mut text = crate::support::base::redact::urls(&text, "***").into_owned();
     if let Some(first) = text.get_mut(..1) {
         first.make_ascii_uppercase();
     }

@@ -3,7 +3,7 @@
 //! `aic explain`, `@allow` and lint levels accept a check name wherever they accept a rule.
 
 use super::{Case, Rule, report_first};
-use crate::base::{Diagnostic, Report, Span};
+use crate::support::base::{Diagnostic, Report, Span};
 
 /// One cause that a rule reports.
 #[derive(Clone, Copy)]

@@ -5,9 +5,9 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::levels::Levels;
 use super::manifest_query::has_pods_new_in_0_2;
 use super::{Context, OnManifests::*, Rule, connectivity, find, has, manifests};
-use crate::base::{Diagnostic, Severity, Span};
-use crate::design::{Design, Origin, Workload};
-use crate::manifests::{Manifest, Object, kinds};
+use crate::k8s::manifests::{Manifest, Object, kinds};
+use crate::language::design::{Design, Origin, Workload};
+use crate::support::base::{Diagnostic, Severity, Span};
 
 /// Removes diagnostics that another diagnostic already explains. Only a diagnostic that is an error
 /// with these `levels` can hide an error.
@@ -154,7 +154,7 @@ mod tests {
     fn a_warning_never_hides_an_error() {
         let design = "use std\ncluster c { kubernetes = \"1.36\" }\nhost h : cpu_1u";
         let files = std::collections::BTreeMap::from([("a.aic".to_owned(), design.to_owned())]);
-        let c = crate::compile(&files, "a.aic", Default::default());
+        let c = crate::generate::compile(&files, "a.aic", Default::default());
         let at = c.design.hosts.first().unwrap().at.head;
         for (cause, effect) in all().flat_map(|rule| rule.explains.iter().map(move |e| (rule, e))) {
             let remaining = |of_cause, of_effect| {

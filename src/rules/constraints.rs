@@ -1,10 +1,10 @@
 //! Table-driven rules for user manifests. Each row describes one invalid configuration.
 
 use super::{Context, Rule};
-use crate::base::Diagnostic;
-use crate::manifests::Object;
-use crate::manifests::kinds::GroupKind;
-use crate::manifests::yaml::Node;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds::GroupKind;
+use crate::k8s::manifests::yaml::Node;
+use crate::support::base::Diagnostic;
 
 /// A constraint on the fields of one object.
 pub struct Constraint {

@@ -1,8 +1,8 @@
 //! Shows a path inside a host in a diagnostic.
 
-use crate::base::{Diagnostic, Severity};
-use crate::topology::DeviceGraph;
-use crate::topology::host::Bottleneck;
+use crate::plan::topology::DeviceGraph;
+use crate::plan::topology::host::Bottleneck;
+use crate::support::base::{Diagnostic, Severity};
 
 pub(super) trait ShowPath {
     /// Adds the hops of a route. `slow` is the device whose uplink to mark, or `None` for the link

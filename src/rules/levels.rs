@@ -2,10 +2,10 @@
 //! suppresses it.
 
 use super::{Rule, SUBJECTS, all, find};
-use crate::base::names::nearest;
-use crate::base::version::Version;
-use crate::base::{Diagnostic, Severity};
-use crate::lang::codes::{CORRECTED_VALUE, LANGUAGE};
+use crate::language::lang::codes::{CORRECTED_VALUE, LANGUAGE};
+use crate::support::base::names::nearest;
+use crate::support::base::version::Version;
+use crate::support::base::{Diagnostic, Severity};
 
 /// How a diagnostic is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

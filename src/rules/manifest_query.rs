@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::Context;
-use crate::base::Span;
-use crate::design::{Controller, Existing, HostId, Pool, Queue, Storage, Workload};
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods, selectors};
-use crate::nodes::admission::queue_of;
-use crate::nodes::resources::is_gpu;
-use crate::nodes::{PodShape, levels};
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods, selectors};
+use crate::language::design::{Controller, Existing, HostId, Pool, Queue, Storage, Workload};
+use crate::plan::nodes::admission::queue_of;
+use crate::plan::nodes::resources::is_gpu;
+use crate::plan::nodes::{PodShape, levels};
+use crate::support::base::Span;
 
 /// A group of identical pods that a manifest can start.
 #[derive(Clone, Copy)]

@@ -1,5 +1,9 @@
 //! The built-in rules. Rules inspect the design, its plan and its nodes, and report source spans.
-//! They never inspect syntax.
+//! Only the pipeline reads syntax, to fit a suggested edit into the text.
+//!
+//! - In: a design and its plan.
+//! - Out: diagnostics, with their severities and suggested edits.
+//! - Not here: values that a generator needs too, which belong in `plan`.
 //!
 //! Each rule has two files. `<subject>/<name>.rs` contains the [`Rule`] and its check.
 //! `<subject>/<name>.md` describes the problem and its symptoms, with an incorrect example, a
@@ -45,19 +49,19 @@ mod workloads;
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
-use crate::base::Span;
-use crate::base::parallel::parts;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{
+use crate::k8s::manifests::Manifest;
+use crate::language::design::{
     ControlPlane, Design, Existing, Fabric, FabricId, Host, HostId, Network, NetworkId, Pool,
     PoolId, Queue, QueueId, Storage, StorageId, SwitchModel, Volume, VolumeId, Workload,
     WorkloadId,
 };
-use crate::flows::Flows;
-use crate::manifests::Manifest;
-use crate::nodes::Nodes;
-use crate::topology::Topology;
-use crate::topology::analysis::Loss;
+use crate::plan::flows::Flows;
+use crate::plan::nodes::Nodes;
+use crate::plan::topology::Topology;
+use crate::plan::topology::analysis::Loss;
+use crate::support::base::Span;
+use crate::support::base::parallel::parts;
+use crate::support::base::{Diagnostic, Report, Severity};
 use Check::{Bundle, Computed, Explained, Plain};
 pub use checks::NamedCheck;
 #[cfg(not(target_arch = "wasm32"))]
@@ -168,7 +172,7 @@ impl<'a> Context<'a> {
     fn graphs(
         &self,
         hosts: impl IntoIterator<Item = HostId>,
-    ) -> Vec<(HostId, &'a crate::topology::DeviceGraph)> {
+    ) -> Vec<(HostId, &'a crate::plan::topology::DeviceGraph)> {
         let mut known = self.design.systems.map(|_| false);
         let is_first = |id: &HostId| !std::mem::replace(&mut known[self.host(*id).system.id], true);
         let hosts = hosts.into_iter().filter(is_first);
@@ -564,7 +568,7 @@ pub(crate) fn has(diagnostic: &Diagnostic, property: OnManifests) -> bool {
 
 /// Adds a note to a capacity diagnostic if the lock file still has assignments for removed objects.
 fn with_prune_note(cx: &Context, diagnostic: Diagnostic) -> Diagnostic {
-    let removed = crate::lock::gone(cx.design, cx.topology);
+    let removed = crate::plan::lock::gone(cx.design, cx.topology);
     match removed.first() {
         Some(first) => {
             let others = if removed.len() > 1 { " and others" } else { "" };

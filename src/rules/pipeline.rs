@@ -12,9 +12,9 @@ pub(crate) use placeholders::Placeholders;
 
 use super::levels::Levels;
 use super::{Context, consequences};
-use crate::base::{Diagnostic, Report, Severity, SourceMap};
-use crate::lang::{Allowed, codes};
+use crate::language::lang::{Allowed, codes};
 use crate::rules::{self};
+use crate::support::base::{Diagnostic, Report, Severity, SourceMap};
 
 /// The step that found the diagnostics.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use super::manifest_query::ManifestPods;
 pub use super::manifest_query::gpus;
-use crate::base::Span;
-use crate::design::Engine;
-use crate::design::{Pool, Workload, WorkloadId, WorkloadWord};
-use crate::manifests::kinds;
-use crate::manifests::pods::requests_of;
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods};
-use crate::nodes::PodShape;
-pub use crate::nodes::resources::is_gpu;
-use crate::nodes::resources::ports;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::pods::requests_of;
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::Engine;
+use crate::language::design::{Pool, Workload, WorkloadId, WorkloadWord};
+use crate::plan::nodes::PodShape;
+pub use crate::plan::nodes::resources::is_gpu;
+use crate::plan::nodes::resources::ports;
+use crate::support::base::Span;
 
 use super::Context;
 

@@ -8,16 +8,16 @@ use std::sync::Arc;
 use super::Context;
 use super::manifest_query::ManifestPods;
 use super::programs::{gpus, is_gpu};
-use crate::base::compact::{IntoMap as _, Order as _};
-use crate::base::{Diagnostic, Quantity, Span};
-use crate::design::wording::ACCESS_MODES;
-use crate::design::{
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::wording::ACCESS_MODES;
+use crate::language::design::{
     Access, Design, Mount, Origin, Served, Volume, VolumeId, Workload, WorkloadKind,
 };
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods};
-use crate::nodes::admission::queue_of;
-use crate::nodes::{Nodes, PodShape};
+use crate::plan::nodes::admission::queue_of;
+use crate::plan::nodes::{Nodes, PodShape};
+use crate::support::base::compact::{IntoMap as _, Order as _};
+use crate::support::base::{Diagnostic, Quantity, Span};
 
 /// A copy of the design that includes the pods and PVCs of user manifests.
 pub struct Projection {
@@ -200,7 +200,7 @@ fn volume(design: &Design, object: &Object, claim: &Node) -> Option<Volume> {
     // The declared volume is already checked, so only what a patch changes is new.
     let declared = declared_volume(design, template_name(object, claim).unwrap_or(&object.name));
     let patched = declared.filter(|own| {
-        object.root.span.file == crate::design::GENERATED.file
+        object.root.span.file == crate::language::design::GENERATED.file
             && (own.storage != storage || own.access != access || own.size.whole() < size.whole())
     });
     if let Some(own) = patched.filter(|own| own.storage == storage) {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use super::Rule;
-use crate::base::compact::IntoMap as _;
+use crate::support::base::compact::IntoMap as _;
 
 /// Whether a rule's mistake is detected in one kind of input.
 #[derive(Clone, Copy)]

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Rule, all};
-use crate::base::compact::{IntoMap as _, Order as _};
-use crate::lang::codes::LANGUAGE;
+use crate::language::lang::codes::LANGUAGE;
+use crate::support::base::compact::{IntoMap as _, Order as _};
 
 /// A page that matches a search query.
 #[derive(Clone, Debug, PartialEq)]

@@ -2,59 +2,72 @@
 
 use regex::Regex;
 
-/// A module may import modules from its own row and from earlier rows.
-const LAYERS: &[&[&str]] = &[
-    &["base"],
-    &["versions", "disk", "revision"],
-    &["syntax", "format", "openapi"],
-    &["schema", "design"],
-    &["lang"],
-    &["elaborate"],
-    &["topology", "lock", "manifests"],
-    &["inventory", "inputs"],
-    &["evidence"],
-    &["nodes", "simulate"],
-    &["objects"],
-    &["addons"],
-    &["flows"],
-    &["rules"],
-    &["compile", "Compilation", "choices", "compile_with_references"],
-    &["picture", "lower"],
-    &["bundle_rules", "pending"],
-    &["check", "Checked", "bundle", "compare", "export", "docgen", "project", "import", "verify"],
-    &["lsp", "cli"],
-    &["compat", "lib", "main"],
+/// The parts and their modules. A module may import those before it.
+const PARTS: [(&str, &str); 9] = [
+    ("support", "base versions disk"),
+    ("language", "syntax format schema design lang elaborate"),
+    ("k8s", "openapi manifests"),
+    ("plan", "topology lock inventory nodes simulate objects addons flows"),
+    ("rules", ""),
+    ("generate", "compile picture lower bundle_rules pending check project bundle export"),
+    ("observe", "evidence verify import"),
+    ("compare", ""),
+    ("app", "inputs revision docgen lsp cli compat"),
 ];
 
-fn layer(module: &str) -> usize {
-    LAYERS
-        .iter()
-        .position(|row| row.contains(&module))
-        .unwrap_or_else(|| panic!("add `{module}` to LAYERS"))
+#[derive(PartialEq, PartialOrd)]
+struct Position {
+    part: usize,
+    /// `None` for the part itself and for its items.
+    module: Option<usize>,
+}
+
+/// `None` for a path that does not start with a part, such as a released path.
+fn position(path: &[&str]) -> Option<Position> {
+    let part = PARTS.iter().position(|(name, _)| path.first() == Some(name))?;
+    let module = PARTS[part].1.split_whitespace().position(|name| path.get(1) == Some(&name));
+    Some(Position { part, module })
 }
 
 /// `path` is relative to `src`. Comments, unit tests and compatibility aliases are exempt.
 fn upward_imports(path: &str, source: &str) -> Vec<String> {
     static PATTERNS: std::sync::LazyLock<[Regex; 2]> = std::sync::LazyLock::new(|| {
-        [r"(?m)^ *//.*|#\[deprecated[^;]*;", r"(crate::|(?:super::)+)(\w+|\{[^;]*)"]
+        [r"(?m)^ *//.*|#\[(deprecated|doc\(hidden)[^;]*;", r"(crate|super)::[\w:]*(\{[^;]*)?"]
             .map(|pattern| Regex::new(pattern).unwrap())
     });
     let [exempt, import] = &*PATTERNS;
     let code = exempt.replace_all(source.split("#[cfg(test)]\nmod ").next().unwrap(), "");
-    let module: Vec<&str> =
-        path.trim_end_matches(".rs").trim_end_matches("/mod").split('/').collect();
-    let from_root = import
-        .captures_iter(&code)
-        .filter(|found| &found[1] == "crate::" || found[1] == "super::".repeat(module.len()));
-    let mut names = Vec::new();
-    for found in from_root {
-        let items =
-            found[2].split(['{', '}', ',']).filter_map(|item| item.trim().split([':', ' ']).next());
-        names.extend(items.filter(|name| LAYERS.concat().contains(name)).map(str::to_owned));
+
+    let module = Vec::from_iter(path.trim_end_matches(".rs").trim_end_matches("/mod").split('/'));
+    let is_listed =
+        |own: &Position| own.module.is_some() || module.len() == 1 || PARTS[own.part].1.is_empty();
+    let limit =
+        position(&module).filter(is_listed).unwrap_or_else(|| panic!("add {path} to PARTS"));
+
+    let mut upward = Vec::new();
+    for found in import.find_iter(&code) {
+        let (prefix, items) = found.as_str().split_once('{').unwrap_or((found.as_str(), ""));
+        for item in items.split(',') {
+            let written = format!("{prefix}{}", item.trim().split([' ', '}']).next().unwrap());
+            let target = resolve(&module, &written);
+            if position(&target).is_none_or(|own| own > limit) {
+                upward.push(target.join("::"));
+            }
+        }
     }
-    let limit = layer(module[0]);
-    names.retain(|name| layer(name) > limit);
-    names
+    upward
+}
+
+fn resolve<'a>(module: &[&'a str], written: &'a str) -> Vec<&'a str> {
+    let mut path = module.to_vec();
+    for step in written.split("::") {
+        match step {
+            "crate" => path.clear(),
+            "super" => drop(path.pop()),
+            name => path.push(name),
+        }
+    }
+    path
 }
 
 #[test]
@@ -62,6 +75,9 @@ fn no_module_imports_a_later_layer() {
     let mut errors = Vec::new();
     for (path, source) in crate::repository::tidy::sources("src") {
         let path = path.to_str().unwrap().rsplit_once("src/").unwrap().1;
+        if matches!(path, "lib.rs" | "main.rs") {
+            continue;
+        }
         errors.extend(upward_imports(path, &source).iter().map(|name| format!("{path}: {name}")));
     }
     assert!(errors.is_empty(), "{errors:#?}");
@@ -69,8 +85,12 @@ fn no_module_imports_a_later_layer() {
 
 #[test]
 fn each_form_of_upward_import_is_detected() {
-    for source in ["use crate::lower::X;", "use crate::{base, lower};", "super::super::lower::f()"]
-    {
-        assert_eq!(upward_imports("rules/a.rs", source), ["lower"]);
+    for (source, expected) in [
+        ("use crate::rules::X;", "rules::X"),
+        ("use crate::plan::{lock, simulate};", "plan::simulate"),
+        ("super::super::flows::f()", "plan::flows::f"),
+        ("use crate::base::Span;", "base::Span"),
+    ] {
+        assert_eq!(upward_imports("plan/nodes/a.rs", source), [expected]);
     }
 }

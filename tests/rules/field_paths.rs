@@ -37,12 +37,12 @@ fn paths_without_a_schema() {
         regex::Regex::new(&format!(r#"(?:{calls}|parts: )"([\w.*]+)"|"(spec\.[\w.*]+)""#)).unwrap();
     let sources = [
         "src/rules",
-        "src/check",
-        "src/bundle_rules",
-        "src/pending",
-        "src/simulate",
-        "src/manifests",
-        "src/nodes",
+        "src/generate/check",
+        "src/generate/bundle_rules",
+        "src/generate/pending",
+        "src/plan/simulate",
+        "src/k8s/manifests",
+        "src/plan/nodes",
     ]
     .map(crate::repository::tidy::sources)
     .concat();

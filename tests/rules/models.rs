@@ -130,8 +130,8 @@ fn user_yaml_is_checked_against_a_model_from_config_json() {
 #[test]
 fn generated_options_exist_in_the_engines() {
     for (engine, known) in [
-        ("vllm", include_str!("../../src/design/engines/vllm.options")),
-        ("sglang", include_str!("../../src/design/engines/sglang.options")),
+        ("vllm", include_str!("../../src/language/design/engines/vllm.options")),
+        ("sglang", include_str!("../../src/language/design/engines/sglang.options")),
     ] {
         let project = lab(&format!(
             "workload chat : inference {{ model = qwen3_14b, engine = {engine}

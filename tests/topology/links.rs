@@ -17,7 +17,7 @@ fn number(row: &StringMap, column: &str) -> f64 {
 }
 
 fn fits(cage: &str, plug: &str) -> bool {
-    let cages = rows(include_str!("../../src/topology/links/cages.csv"));
+    let cages = rows(include_str!("../../src/plan/topology/links/cages.csv"));
     cage == plug
         || cages
             .iter()
@@ -25,7 +25,7 @@ fn fits(cage: &str, plug: &str) -> bool {
 }
 
 fn check_kind(kind: &StringMap, bom: &str) {
-    let media = rows(include_str!("../../src/topology/links/media.csv"));
+    let media = rows(include_str!("../../src/plan/topology/links/media.csv"));
     let reaches = |row: &StringMap| {
         (&row["medium"], &row["name"]) == (&kind["medium"], &kind["standard"])
             && ["", &kind["speed_gbps"]].contains(&&*row["gbps"])

@@ -3,13 +3,13 @@
 use serde_json::Value;
 
 use super::{Fact, Impact, When};
-use crate::base::bundle_path::BundlePath;
-use crate::base::folder::Folder;
 use crate::compare::Side;
 use crate::compare::fields::{Field, Step};
-use crate::lower::install::contents;
-use crate::lower::install::units::workload_unit;
-use crate::objects::owners::REPLICAS;
+use crate::generate::lower::install::contents;
+use crate::generate::lower::install::units::workload_unit;
+use crate::plan::objects::owners::REPLICAS;
+use crate::support::base::bundle_path::BundlePath;
+use crate::support::base::folder::Folder;
 
 const FLUX: &str = "https://fluxcd.io/flux/components/kustomize/kustomizations/";
 

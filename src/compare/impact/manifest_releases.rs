@@ -5,8 +5,8 @@ use serde_json::Value;
 use super::super::fields::Field;
 use super::super::releases::version_risk;
 use super::{Fact, Impact, overrides, releases, unquoted};
-use crate::base::bundle_path::BundlePath;
-use crate::base::folder::Folder;
+use crate::support::base::bundle_path::BundlePath;
+use crate::support::base::folder::Folder;
 
 static VALUE: &Fact = &Fact::new(
     &[],

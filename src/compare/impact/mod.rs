@@ -22,9 +22,9 @@ mod workloads;
 use serde::Serialize;
 
 use super::fields::Field;
-use crate::base::names::matches;
-use crate::base::version::Version;
-use crate::manifests::pods::quantity;
+use crate::k8s::manifests::pods::quantity;
+use crate::support::base::names::matches;
+use crate::support::base::version::Version;
 
 /// The disruption that a change causes, from harmless to irreversible.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -202,13 +202,13 @@ pub(super) fn of_subject(kind: &str, file: &str) -> Vec<&'static Fact> {
 
 /// Like [`of_subject`], but also considers whether Kueue manages the object.
 pub(super) fn of_document(object: &serde_json::Value, file: &str) -> Vec<&'static Fact> {
-    if crate::manifests::kinds::is_namesake(object) {
+    if crate::k8s::manifests::kinds::is_namesake(object) {
         return Vec::new();
     }
 
     let kind = object["kind"].as_str().unwrap_or_default();
     let is_queued =
-        object["metadata"]["labels"].get(crate::lower::kubernetes::QUEUE_LABEL).is_some();
+        object["metadata"]["labels"].get(crate::generate::lower::kubernetes::QUEUE_LABEL).is_some();
     let queued = workloads::QUEUED
         .iter()
         .chain(workloads::QUEUED_PODS)

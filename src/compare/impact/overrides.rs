@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::super::fields::{Field, Step};
 use super::{Fact, Impact, amount, unquoted};
-use crate::base::image::ImageRef;
+use crate::support::base::image::ImageRef;
 
 const REVIEW: &str = "docs/review.md";
 

@@ -1,7 +1,7 @@
 //! The impact of changing the Kubernetes version or distribution.
 
 use super::{Fact, Impact};
-use crate::versions::{is_release, kubernetes_patch, minor};
+use crate::support::versions::{is_release, kubernetes_patch, minor};
 
 const SKEW: &str = "https://kubernetes.io/releases/version-skew-policy/";
 

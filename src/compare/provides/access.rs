@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::facts::{Facts, Guarantee, Permission};
 use super::world::{Object, World, entries, items, selects, text};
-use crate::base::bundle_path::{Area, BundlePath};
+use crate::support::base::bundle_path::{Area, BundlePath};
 
 /// Each of these built-in roles includes those before it.
 const BUILT_IN: [&str; 3] = ["view", "edit", "admin"];
@@ -123,8 +123,8 @@ fn add_login(world: &World, facts: &mut Facts) {
     {
         let text = world.side.read(path).filter(|text| text.contains("oidc-"));
         // The comparison of the files reports invalid YAML.
-        for document in
-            crate::manifests::bundled::parse(path, &text.unwrap_or_default()).unwrap_or_default()
+        for document in crate::k8s::manifests::bundled::parse(path, &text.unwrap_or_default())
+            .unwrap_or_default()
         {
             let mut options = BTreeMap::new();
             find_options(&document.value, &mut options);

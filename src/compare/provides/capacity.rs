@@ -8,8 +8,8 @@ use super::eligibility::Needs;
 use super::facts::{Facts, Guarantee, Topic};
 use super::world::{Object, Pods, World, entries, items, selects, text};
 use crate::compare::impact::amount;
-use crate::nodes::filter::NodeFilter;
-use crate::nodes::resources::is_gpu;
+use crate::plan::nodes::filter::NodeFilter;
+use crate::plan::nodes::resources::is_gpu;
 
 pub fn add(world: &World, facts: &mut Facts) {
     let lenders = lenders(world);

@@ -5,16 +5,16 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use super::world::{Pods, World, entries, text};
-use crate::base::Span;
-use crate::base::k8s_quantity::quantity;
 use crate::compare::impact::amount;
 use crate::compare::plan::Host;
-use crate::design::Controller;
-use crate::lower::kubernetes::QUEUE_LABEL;
-use crate::manifests::pods::Amounts;
-use crate::manifests::yaml::Node;
-use crate::nodes::filter::NodeFilter;
-use crate::nodes::{NodeTaint, admission};
+use crate::generate::lower::kubernetes::QUEUE_LABEL;
+use crate::k8s::manifests::pods::Amounts;
+use crate::k8s::manifests::yaml::Node;
+use crate::language::design::Controller;
+use crate::plan::nodes::filter::NodeFilter;
+use crate::plan::nodes::{NodeTaint, admission};
+use crate::support::base::Span;
+use crate::support::base::k8s_quantity::quantity;
 
 /// What the pods of one template need from a host.
 pub struct Needs<'a> {
@@ -37,7 +37,7 @@ impl<'a> Needs<'a> {
             .iter()
             .any(|labels| labels[QUEUE_LABEL].is_string());
 
-        let mut template = crate::manifests::Pods::new(
+        let mut template = crate::k8s::manifests::Pods::new(
             Controller::Pod,
             "",
             node(&json!({ "spec": pods.spec })),

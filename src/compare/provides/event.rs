@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::base::names::{count_of, some_of};
+use crate::support::base::names::{count_of, some_of};
 
 pub enum Event {
     Gone,

@@ -7,7 +7,7 @@ use ipnet::IpNet;
 use super::event::Event;
 use super::world::Object;
 use crate::compare::impact::overrides::is_minor_upgrade;
-use crate::manifests::identity::ObjectId;
+use crate::k8s::manifests::identity::ObjectId;
 
 pub enum Guarantee {
     /// Something that other facts depend on. Its own removal is no loss.

@@ -14,9 +14,9 @@ use super::event::Event;
 use super::facts::{Facts, Guarantee, Lost, Source, Topic};
 use super::grants::{API_SERVER, Direction, Grant, Grants, Peer, api_servers};
 use super::world::{NAMESPACE_NAME, Pods, World, entries, items, keys_of, selects, text};
-use crate::base::bundle_path::{Area, BundlePath, PLAN};
-use crate::base::names::matches;
-use crate::lang::builtins::offset_address;
+use crate::language::lang::builtins::offset_address;
+use crate::support::base::bundle_path::{Area, BundlePath, PLAN};
+use crate::support::base::names::matches;
 
 /// The indices of the two revisions.
 const OLD: usize = 0;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::services::ranges;
 use super::world::{NAMESPACE_NAME, Object, World, entries, items, selects, text};
-use crate::design::HostRole;
+use crate::language::design::HostRole;
 
 pub const API_SERVER: &str = "kube-apiserver";
 

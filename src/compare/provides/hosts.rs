@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::event::Event;
 use super::facts::{Facts, Guarantee, Lost, Source, Topic};
 use super::world::World;
-use crate::base::bundle_path::{Area, BundlePath, PLAN};
-use crate::design::HostRole;
+use crate::language::design::HostRole;
+use crate::support::base::bundle_path::{Area, BundlePath, PLAN};
 
 pub const ADDRESSES: &str = "network/addresses.csv";
 

@@ -10,9 +10,9 @@ use super::facts::{Lost, Topic};
 use super::volumes::{self, Declared};
 use super::world::{Pods, World, items, text};
 use crate::compare::plan::Host;
-use crate::design::Distribution;
-use crate::design::drivers::{DRIVERS, Transport};
-use crate::schema::enums::Word;
+use crate::language::design::Distribution;
+use crate::language::design::drivers::{DRIVERS, Transport};
+use crate::language::schema::enums::Word;
 
 /// The start of the subject of these losses.
 const HOST_OF: &str = "the host of ";

@@ -8,7 +8,7 @@ use super::cron;
 use super::facts::{Facts, Guarantee};
 use super::world::{Object, Pods, World, entries, items, selects, text};
 use crate::compare::impact::{amount, unquoted};
-use crate::manifests::kinds;
+use crate::k8s::manifests::kinds;
 
 const BACKUP: &str = "control-plane/backup.conf";
 
@@ -64,7 +64,7 @@ pub fn declared<'a>(world: &World<'a>) -> Vec<Declared<'a>> {
     }
 
     for object in world.everything {
-        if !crate::openapi::is_built_in(kinds::group_of(text(&object.value["apiVersion"]))) {
+        if !crate::k8s::openapi::is_built_in(kinds::group_of(text(&object.value["apiVersion"]))) {
             find_embedded_claims(object, "spec", object.spec(), &mut claims);
         }
     }

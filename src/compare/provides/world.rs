@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::facts::{Facts, Guarantee};
-use crate::base::bundle_path::BundlePath;
-use crate::base::folder::Folder;
-use crate::base::parallel;
 use crate::compare::{Plan, Side};
-pub(super) use crate::manifests::bundled::Object;
-use crate::manifests::{kinds, selectors, templates};
+pub(super) use crate::k8s::manifests::bundled::Object;
+use crate::k8s::manifests::{kinds, selectors, templates};
+use crate::support::base::bundle_path::BundlePath;
+use crate::support::base::folder::Folder;
+use crate::support::base::parallel;
 
 /// The generated objects of these folders contribute to no fact. The plan describes the Nodes.
 const WITHOUT_FACTS: [Folder; 5] =

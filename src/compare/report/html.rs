@@ -6,8 +6,8 @@ use pulldown_cmark::html::push_html;
 use pulldown_cmark::{Options, Parser};
 
 use super::markdown::markdown;
-use crate::base::escape::markup;
 use crate::compare::{Change, ChangeKind, Comparison, Side};
+use crate::support::base::escape::markup;
 
 /// Renders the comparison as an HTML page.
 pub fn html(comparison: &Comparison, old: &Side, new: &Side, title: &str) -> String {

@@ -4,10 +4,10 @@
 use std::fmt::Write as _;
 
 use super::{Difference, Group, Section, Told, changed_lines, differences, sections};
-use crate::base::escape::{code, markup};
-use crate::base::names::{count_of, some_of};
 use crate::compare::fields::Field;
 use crate::compare::{ChangeKind, Comparison, Figure, Impact};
+use crate::support::base::escape::{code, markup};
+use crate::support::base::names::{count_of, some_of};
 
 /// Lets CI find and update an earlier comment. GitHub limits comments to 65,536 characters, and
 /// GitLab allows more.
@@ -56,7 +56,11 @@ fn summary(comparison: &Comparison, sections: &[Section], limit: usize) -> Strin
             break;
         }
         let line = loss.line.as_ref().map_or(String::new(), |line| format!(" ({})", code(line)));
-        let _ = writeln!(out, "- **Lost:** {}{line}", crate::base::escape::prose(&loss.text()));
+        let _ = writeln!(
+            out,
+            "- **Lost:** {}{line}",
+            crate::support::base::escape::prose(&loss.text())
+        );
     }
 
     let outages = comparison.removal().into_iter().chain(comparison.interruption());

@@ -13,8 +13,8 @@ use super::fields::Field;
 use super::impact::Impact;
 use super::objects::kind_of;
 use super::{Change, ChangeKind, Comparison, Piece, scope};
-use crate::base::compact::Order as _;
-use crate::base::names::{count_of, list_of};
+use crate::support::base::compact::Order as _;
+use crate::support::base::names::{count_of, list_of};
 
 /// All changes with the same impact.
 pub struct Section<'a> {
@@ -212,7 +212,7 @@ fn touches(comparison: &Comparison, changes: &[&Change]) -> String {
     // Nobody knows which workloads a change without a rule affects.
     if changes.iter().all(|change| matches!(change.impact, Impact::DataLoss | Impact::Unknown)) {
         let names: Vec<String> = changes.iter().map(|change| name_of(change).to_owned()).collect();
-        return crate::base::names::some_of(&names);
+        return crate::support::base::names::some_of(&names);
     }
     let (hosts, workloads) = scope::combine(changes.iter().map(|change| &change.touches));
     if hosts.is_empty() {
@@ -335,7 +335,7 @@ fn without(list: &[String], other: &[String]) -> Vec<String> {
 
 /// Converts a long Kubernetes quantity to decimal units if it is exact: `48828125000Ki` is `50TB`.
 fn readable_size(text: &str) -> Option<String> {
-    let bytes = crate::base::k8s_quantity::quantity(text)
+    let bytes = crate::support::base::k8s_quantity::quantity(text)
         .filter(|_| text.len() > 7 && text.ends_with(['i', '0']))?
         / 1000;
     let units = [(15, "PB"), (12, "TB"), (9, "GB")].map(|(power, unit)| (10i128.pow(power), unit));

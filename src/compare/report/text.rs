@@ -5,9 +5,9 @@ use std::fmt::Write as _;
 use similar::ChangeTag;
 
 use super::{Difference, Group, Section, Told, changed_lines, differences, sections};
-use crate::base::names::count_of;
 use crate::compare::fields::Field;
 use crate::compare::{Change, ChangeKind, Comparison, Figure, Impact, tables, words};
+use crate::support::base::names::count_of;
 
 const RED: u32 = 31;
 const GREEN: u32 = 32;
@@ -101,7 +101,7 @@ impl TextWriter {
         if !names.is_empty() {
             self.line(&format!(
                 "\nThe effect of the changes to {} was not checked.",
-                crate::base::names::some_of(&names)
+                crate::support::base::names::some_of(&names)
             ));
         }
     }

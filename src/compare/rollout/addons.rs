@@ -5,12 +5,12 @@ use serde_json::{Value, json};
 use super::super::Side;
 use super::super::releases::{Release, releases};
 use super::{Action, Rollout, Task};
-use crate::addons::operators::calico::pool_name;
-use crate::base::escape::shell_word;
-use crate::base::folder::Folder;
-use crate::lower::install::replicas;
-use crate::manifests::bundled::Object;
-use crate::versions::{CALICO, KEDA, NVIDIA_DRA, PROMETHEUS_ADAPTER};
+use crate::generate::lower::install::replicas;
+use crate::k8s::manifests::bundled::Object;
+use crate::plan::addons::operators::calico::pool_name;
+use crate::support::base::escape::shell_word;
+use crate::support::base::folder::Folder;
+use crate::support::versions::{CALICO, KEDA, NVIDIA_DRA, PROMETHEUS_ADAPTER};
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::compare) struct AddonSteps {

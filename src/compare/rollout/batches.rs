@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::super::plan::{Host, Workload};
 use super::{Action, Part, Rollout, Task, listed_names, names};
-use crate::design::HostRole;
+use crate::language::design::HostRole;
 
 /// The names of a batch must fit in one argument of a command.
 const MAX_HOSTS: usize = 1000;

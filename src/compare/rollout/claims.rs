@@ -5,9 +5,9 @@ use super::super::{Change, Impact, Side, allocators};
 use super::objects::{delete, is_renamed};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, listed_names, names, select};
-use crate::base::escape::shell_word;
-use crate::base::folder::Folder;
-use crate::manifests::kinds;
+use crate::k8s::manifests::kinds;
+use crate::support::base::escape::shell_word;
+use crate::support::base::folder::Folder;
 
 /// A controller whose ResourceClaimTemplate changes under the same name.
 #[derive(Debug)]

@@ -9,11 +9,11 @@ use super::super::{Change, ChangeKind, Comparison, Impact, Plan, Side, rail_poli
 use super::objects::delete;
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
-use crate::base::bundle_path::BundlePath;
-use crate::base::compact::Order as _;
-use crate::base::escape::shell_word;
-use crate::base::folder::Folder;
-use crate::manifests::identity::ObjectId;
+use crate::k8s::manifests::identity::ObjectId;
+use crate::support::base::bundle_path::BundlePath;
+use crate::support::base::compact::Order as _;
+use crate::support::base::escape::shell_word;
+use crate::support::base::folder::Folder;
 
 const SRIOV: &str = "sriovnetwork.openshift.io";
 const ATTACHMENT: &str = "NetworkAttachmentDefinition";

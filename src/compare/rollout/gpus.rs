@@ -7,10 +7,10 @@ use super::super::{Change, Impact};
 use super::platforms::fields;
 use super::stages::Stage;
 use super::{Action, Rollout, Task, any_in, select};
-use crate::base::escape::shell_word;
-use crate::base::folder::Folder;
-use crate::base::names::count_of;
-use crate::manifests::kinds;
+use crate::k8s::manifests::kinds;
+use crate::support::base::escape::shell_word;
+use crate::support::base::folder::Folder;
+use crate::support::base::names::count_of;
 
 /// Whether only a restart of the driver pods applies the change.
 pub(super) fn restarts_driver(change: &Change) -> bool {

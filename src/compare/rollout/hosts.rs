@@ -6,8 +6,8 @@ use super::super::plan::Host;
 use super::super::{Change, ChangeKind, Impact};
 use super::stages::{Stage, stops_pods};
 use super::{Action, HOSTS_PER_PLAY, Rollout, Task, names, select};
-use crate::base::bundle_path::Area;
-use crate::lower::provision::{self, Phase, Role, Step};
+use crate::generate::lower::provision::{self, Phase, Role, Step};
+use crate::support::base::bundle_path::Area;
 
 /// The value of Ansible's `--limit`.
 pub(super) fn limit(hosts: &[&Host]) -> String {

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::{Part, Step, losses};
-use crate::base::names::count_of;
+use crate::support::base::names::count_of;
 
 /// Starts the comment above the commands of a batch.
 pub(super) const BATCH: &str = "Batch ";

@@ -7,9 +7,9 @@ use super::super::plan::Host;
 use super::hosts::limit;
 use super::stages::Stage;
 use super::{Action, HOSTS_PER_PLAY, Rollout, Task, any_in, names, select};
-use crate::base::compact::Order as _;
-use crate::base::folder::Folder;
-use crate::design::HostRole;
+use crate::language::design::HostRole;
+use crate::support::base::compact::Order as _;
+use crate::support::base::folder::Folder;
 
 pub(super) const LABEL: &str = "sh kubernetes/nodes/apply.sh";
 

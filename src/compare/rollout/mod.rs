@@ -46,8 +46,8 @@ pub(super) use services::interrupted_servers;
 use super::impact::Impact;
 use super::plan::{Host, Plan};
 use super::{Change, Comparison};
-use crate::base::escape::shell_word;
-use crate::base::folder::Folder;
+use crate::support::base::escape::shell_word;
+use crate::support::base::folder::Folder;
 use stages::Stage;
 
 /// One step of a rollout.

@@ -8,7 +8,7 @@ use super::super::{Change, ChangeKind, Side};
 use super::machines::{change_of, moves_with_machine};
 use super::stages::{Stage, is_cabling, stops_pods};
 use super::{Action, Rollout, Task, names, select};
-use crate::base::names::count_of;
+use crate::support::base::names::count_of;
 
 fn rows(change: &Change) -> Rows<'_> {
     match &change.what {

@@ -7,12 +7,12 @@ use super::gpus::restarts_driver;
 use super::members::LABEL;
 use super::stages::Stage;
 use super::{Action, Rollout, Task, any_in, batches, select, services, subject};
-use crate::base::bundle_path::{Area, PLAN};
-use crate::base::compact::Order as _;
-use crate::base::escape::shell_word;
-use crate::base::folder::Folder;
-use crate::lower::kubernetes::admission::POLICY_FILE;
-use crate::manifests::kinds;
+use crate::generate::lower::kubernetes::admission::POLICY_FILE;
+use crate::k8s::manifests::kinds;
+use crate::support::base::bundle_path::{Area, PLAN};
+use crate::support::base::compact::Order as _;
+use crate::support::base::escape::shell_word;
+use crate::support::base::folder::Folder;
 
 const SAVE_DATA: &str = "copy the data that you want to keep, because it is deleted with:";
 
@@ -62,7 +62,8 @@ impl<'a> Rollout<'a> {
         match self.comparison.controller {
             "none" => {
                 let has_ceph = directory == "kubernetes/storage" && self.after.ceph().is_some();
-                let options = crate::objects::owners::options_for_folder(Folder::Storage, has_ceph);
+                let options =
+                    crate::plan::objects::owners::options_for_folder(Folder::Storage, has_ceph);
                 Action::Run(format!("kubectl apply {options} -k {directory}"))
             }
             name => Action::instruction(format!(
@@ -241,7 +242,7 @@ impl<'a> Rollout<'a> {
             match folder {
                 Folder::Nodes => task.run(LABEL),
                 _ => {
-                    let options = crate::objects::owners::options_for_folder(
+                    let options = crate::plan::objects::owners::options_for_folder(
                         folder,
                         self.after.ceph().is_some(),
                     );
@@ -411,7 +412,7 @@ fn kept_releases(removed: &[&Change]) -> Vec<String> {
         let Some(id) = change.id() else { continue };
         let is_listed =
             change.file.ends_with("/releases.yaml") || change.file.ends_with("/applications.yaml");
-        if is_listed && crate::lower::install::is_kept(&id.name) {
+        if is_listed && crate::generate::lower::install::is_kept(&id.name) {
             names.push(id.to_string());
         }
     }

@@ -9,12 +9,12 @@ use super::super::{Change, ChangeKind, Impact};
 use super::objects::reasons;
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
-use crate::base::bundle_path::PLAN;
-use crate::base::compact::map_of;
-use crate::base::escape::shell_word;
 use crate::compare::subject::Setting;
-use crate::design::Line;
-use crate::versions::{kubernetes_patch, minor};
+use crate::language::design::Line;
+use crate::support::base::bundle_path::PLAN;
+use crate::support::base::compact::map_of;
+use crate::support::base::escape::shell_word;
+use crate::support::versions::{kubernetes_patch, minor};
 
 pub(super) const NO_PROCEDURE: &str = "Changes without a known procedure";
 const NOT_EXECUTED: &str = "These commands of the platform have not been executed in a test.";

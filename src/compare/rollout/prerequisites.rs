@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::super::tables::columns;
 use super::super::{ChangeKind, Side};
 use super::{Action, Rollout, Task};
-use crate::base::escape::shell_word;
+use crate::support::base::escape::shell_word;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::compare) struct Prerequisites {
@@ -109,7 +109,7 @@ impl Rollout<'_> {
         for change in
             self.comparison.changes.iter().filter(|change| change.what != ChangeKind::Removed)
         {
-            let namespace = change.name_if(crate::manifests::kinds::NAMESPACE);
+            let namespace = change.name_if(crate::k8s::manifests::kinds::NAMESPACE);
             if objects.iter().any(|object| Some(object.namespace.as_str()) == namespace) {
                 let file = shell_word(&change.file);
                 task.actions.push(Action::Run(format!("kubectl apply --server-side -f {file}")));

@@ -6,7 +6,7 @@ use super::super::plan::Host;
 use super::super::{Change, ChangeKind, Impact};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select, subject};
-use crate::base::folder::Folder;
+use crate::support::base::folder::Folder;
 
 const POOLS: &str = "kubernetes/rails/ippools.yaml";
 

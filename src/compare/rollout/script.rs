@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 
 use super::super::{ChangeKind, Comparison, Impact, Side};
 use super::{Action, Rollout, Task, losses};
-use crate::base::bundle_path::{Area, PLAN};
-use crate::base::escape::shell_word;
+use crate::support::base::bundle_path::{Area, PLAN};
+use crate::support::base::escape::shell_word;
 
 /// The script for the changes that lead to the bundle `new`.
 #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI prints scripts"))]

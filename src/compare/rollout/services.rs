@@ -7,10 +7,10 @@ use super::super::{Change, ChangeKind, Impact, Side};
 use super::objects::is_renamed;
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
-use crate::base::escape::shell_word;
-use crate::base::folder::Folder;
-use crate::manifests::identity::ObjectId;
-use crate::manifests::kinds;
+use crate::k8s::manifests::identity::ObjectId;
+use crate::k8s::manifests::kinds;
+use crate::support::base::escape::shell_word;
+use crate::support::base::folder::Folder;
 
 const GATEWAYS: &str = "kubernetes/gateways";
 

@@ -1,11 +1,11 @@
 //! Decides which task applies a change.
 
 use super::super::{Change, ChangeKind, Impact};
-use crate::base::bundle_path::Area;
-use crate::base::folder::Folder;
 use crate::compare::impact::hosts::NEW_BMC_ADDRESS;
 use crate::compare::subject::Setting;
-use crate::manifests::kinds;
+use crate::k8s::manifests::kinds;
+use crate::support::base::bundle_path::Area;
+use crate::support::base::folder::Folder;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {

@@ -6,10 +6,10 @@ use super::super::disks::{Disks, crush_moves};
 use super::super::{Change, ChangeKind, Impact};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
-use crate::base::escape::shell_word;
-use crate::design::HostRole;
-use crate::design::disks::DiskRole;
-use crate::manifests::kinds;
+use crate::k8s::manifests::kinds;
+use crate::language::design::HostRole;
+use crate::language::design::disks::DiskRole;
+use crate::support::base::escape::shell_word;
 
 impl Rollout<'_> {
     /// Changes the hardware, before the host scripts count the disks.

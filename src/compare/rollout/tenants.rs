@@ -6,10 +6,10 @@ use super::super::{Change, ChangeKind};
 use super::objects::delete;
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
-use crate::base::escape::shell_word;
-use crate::base::folder::Folder;
-use crate::lower::kubernetes::admission::POLICY_FILE;
-use crate::manifests::kinds;
+use crate::generate::lower::kubernetes::admission::POLICY_FILE;
+use crate::k8s::manifests::kinds;
+use crate::support::base::escape::shell_word;
+use crate::support::base::folder::Folder;
 
 impl<'a> Rollout<'a> {
     /// The RoleBindings of removed queues.

@@ -4,7 +4,7 @@ use super::super::plan::Host;
 use super::hosts::{in_parallel, limit};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, listed_names, names, select};
-use crate::lower::provision::Phase;
+use crate::generate::lower::provision::Phase;
 
 impl Rollout<'_> {
     /// Upgrades Kubernetes with the steps of the install plan, or else with the platform's

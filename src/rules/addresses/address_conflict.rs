@@ -2,12 +2,12 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 
-use crate::base::endpoint::Endpoint;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Cluster, Network, Storage};
+use crate::language::design::{Cluster, Network, Storage};
+use crate::plan::topology::Address;
+use crate::plan::topology::addresses::Owner;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
-use crate::topology::Address;
-use crate::topology::addresses::Owner;
+use crate::support::base::endpoint::Endpoint;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0610",

@@ -1,8 +1,8 @@
 use std::net::IpAddr;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{ControlPlane, Network, Suggest as _, Vip};
+use crate::language::design::{ControlPlane, Network, Suggest as _, Vip};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0606",

@@ -1,11 +1,11 @@
 use ipnet::IpNet;
 
-use crate::base::compact::Order as _;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Cluster, Cni, Fabric, Network};
-use crate::manifests::Object;
-use crate::manifests::kinds;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::language::design::{Cluster, Cni, Fabric, Network};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::compact::Order as _;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0601",

@@ -2,11 +2,11 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::net::IpAddr;
 
-use crate::base::names::list_of;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Host, HostId, Network};
+use crate::language::design::{Host, HostId, Network};
+use crate::plan::topology::nics;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
-use crate::topology::nics;
+use crate::support::base::names::list_of;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0613",

@@ -1,5 +1,5 @@
-use crate::base::{Diagnostic, Report, Severity};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0612",

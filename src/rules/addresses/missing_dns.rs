@@ -1,6 +1,6 @@
-use crate::base::{Report, Severity};
-use crate::design::{Addressing, Existing, Family};
+use crate::language::design::{Addressing, Existing, Family};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0616",

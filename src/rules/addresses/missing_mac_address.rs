@@ -1,10 +1,10 @@
 use std::collections::BTreeSet;
 
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Design, HostId};
+use crate::language::design::{Design, HostId};
+use crate::plan::topology::nics::{Port, unfound};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
-use crate::topology::nics::{Port, unfound};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0611",

@@ -21,7 +21,7 @@ pub(super) mod unreachable_node;
 pub(super) use routed_network::{routed_help, spans_leaves};
 
 use super::Rule;
-use crate::design::{Cluster, Cni, Pods};
+use crate::language::design::{Cluster, Cni, Pods};
 
 /// The rules in this group, sorted by code.
 pub static RULES: &[&Rule] = &[
@@ -50,15 +50,15 @@ fn pods_with_node_cidrs(cluster: &Cluster) -> Option<&Pods> {
 }
 
 /// Whether the cluster uses the default pod CIDR of k3s and RKE2: a /16 with a /24 per node.
-fn has_default_pod_cidr(design: &crate::design::Design) -> bool {
+fn has_default_pod_cidr(design: &crate::language::design::Design) -> bool {
     design.cluster.pods.is_none()
         && design.inner_ranges()[0].is_some()
-        && !design.cluster.has(crate::design::Existing::Cni)
+        && !design.cluster.has(crate::language::design::Existing::Cni)
 }
 
 /// The range around `own` with the given prefix length, unless it overlaps another one.
 fn wider_range(
-    design: &crate::design::Design,
+    design: &crate::language::design::Design,
     own: ipnet::IpNet,
     prefix: u8,
 ) -> Option<ipnet::IpNet> {

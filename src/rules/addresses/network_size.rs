@@ -1,10 +1,10 @@
 mod pods;
 
-use crate::base::names::grouped;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Network, Suggest as _};
+use crate::language::design::{Network, Suggest as _};
+use crate::plan::topology::addresses::{Short, capacity};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, with_prune_note};
-use crate::topology::addresses::{Short, capacity};
+use crate::support::base::names::grouped;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0603",

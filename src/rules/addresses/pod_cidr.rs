@@ -1,8 +1,8 @@
 use super::pods_with_node_cidrs;
-use crate::base::names::{count_of, grouped};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Cluster, Design, Pods, Suggest as _};
+use crate::language::design::{Cluster, Design, Pods, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::names::{count_of, grouped};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0602",

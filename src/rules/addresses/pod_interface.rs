@@ -1,9 +1,9 @@
 use std::collections::BTreeSet;
 
-use crate::base::{Report, Severity};
-use crate::design::{Interface, Pool, Workload};
+use crate::language::design::{Interface, Pool, Workload};
 use crate::rules::{Case, report_first};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0614",

@@ -1,6 +1,6 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Design, Fabric, Network, Pods, Suggest as _};
+use crate::language::design::{Design, Fabric, Network, Pods, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0604",

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, Network};
+use crate::language::design::{Fabric, Network};
+use crate::plan::topology::Tier;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
-use crate::topology::Tier;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0608",

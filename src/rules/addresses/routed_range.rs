@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Fabric;
+use crate::language::design::Fabric;
+use crate::plan::topology::routing::Short;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::routing::Short;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0607",

@@ -1,11 +1,11 @@
 use std::net::IpAddr;
 
-use crate::base::endpoint::Endpoint;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{ControlPlane, HostId, Storage};
+use crate::language::design::{ControlPlane, HostId, Storage};
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::endpoint::Endpoint;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0615",

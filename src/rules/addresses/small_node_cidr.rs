@@ -1,8 +1,8 @@
 use super::pods_with_node_cidrs;
-use crate::base::names::grouped;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Pods, Pool, Suggest as _};
+use crate::language::design::{Pods, Pool, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::names::grouped;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0605",

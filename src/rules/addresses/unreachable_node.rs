@@ -1,17 +1,17 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use crate::base::endpoint::Endpoint;
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{
+use crate::k8s::manifests::{Manifest, volumes};
+use crate::language::design::{
     Encapsulation, Existing, HostId, NetworkId, Pool, SiteService, Suggest as _, Vip, Workload,
     address_in,
 };
-use crate::flows::{Flow, Peer, Reason};
-use crate::manifests::{Manifest, volumes};
+use crate::plan::flows::{Flow, Peer, Reason};
+use crate::plan::topology::graph::{Attachment, Gap, Graph};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
-use crate::topology::graph::{Attachment, Gap, Graph};
+use crate::support::base::endpoint::Endpoint;
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0617",

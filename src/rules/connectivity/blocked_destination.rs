@@ -7,11 +7,11 @@ use std::cell::LazyCell;
 
 use ipnet::IpNet;
 
-use crate::base::names::list_of;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Balancer, Distribution, Reacher, Route, Workload};
-use crate::flows::Flows;
+use crate::language::design::{Balancer, Distribution, Reacher, Route, Workload};
+use crate::plan::flows::Flows;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::names::list_of;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 use caller::{Blocked, Caller};
 use edit::ReachesEdit;
 

@@ -1,9 +1,9 @@
 use ipnet::IpNet;
 
 use super::gateways;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Balancer, Gateway, GatewayController};
+use crate::language::design::{Balancer, Gateway, GatewayController};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1905",

@@ -1,7 +1,7 @@
 use super::gateways;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Certificate, Gateway, Issuer, Route};
+use crate::language::design::{Certificate, Gateway, Issuer, Route};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1903",

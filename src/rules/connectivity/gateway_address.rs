@@ -1,9 +1,9 @@
 use std::net::IpAddr;
 
 use super::gateways;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::Gateway;
+use crate::language::design::Gateway;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1901",

@@ -1,8 +1,8 @@
 use ipnet::IpNet;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Design, Workload};
+use crate::language::design::{Design, Workload};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1907",

@@ -3,13 +3,13 @@ use std::net::IpAddr;
 
 use super::super::kubernetes::invalid_string_format::is_key;
 use super::{Case, gateways};
-use crate::base::names::dns_label_fault;
-use crate::base::{Report, Severity};
-use crate::design::{
+use crate::language::design::{
     Auth, GATEWAYS, Gateway, GatewayController, Issuer, Protocol, Proxy, ServedPort, Workload,
 };
 use crate::rules::checks::named_checks;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
+use crate::support::base::names::dns_label_fault;
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1912",
@@ -404,8 +404,8 @@ fn proxy_cases(proxy: &Proxy) -> [Case; 3] {
     ]
 }
 
-fn login(cx: &Context) -> Option<crate::base::Diagnostic> {
-    use crate::design::{Distribution::*, Existing};
+fn login(cx: &Context) -> Option<crate::support::base::Diagnostic> {
+    use crate::language::design::{Distribution::*, Existing};
     let (cluster, (issuer, login)) = (&cx.design.cluster, cx.design.cluster.issuer()?);
     let at = cluster.at.field("login.issuer");
     let is_url = url::Url::parse(issuer).is_ok_and(|url| {

@@ -15,7 +15,7 @@ pub(super) mod unreachable_backend;
 pub(super) mod unsupported_gateway_feature;
 
 use super::{Case, Context, Rule, report_first};
-use crate::design::Gateway;
+use crate::language::design::Gateway;
 
 /// The rules in this group, sorted by code.
 pub static RULES: &[&Rule] = &[
@@ -43,7 +43,7 @@ fn report_gateway_case(
     rule: &Rule,
     gateway: &Gateway,
     cases: &[super::Case],
-    report: &mut crate::base::Report,
+    report: &mut crate::support::base::Report,
 ) {
     super::report_first(
         rule,

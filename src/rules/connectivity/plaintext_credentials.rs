@@ -1,7 +1,7 @@
 use super::gateways;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Gateway;
+use crate::language::design::Gateway;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1911",
@@ -23,8 +23,8 @@ fn check(cx: &Context, report: &mut Report) {
 
 fn check_gateway(cx: &Context, gateway: &Gateway) -> Option<Diagnostic> {
     let routes = cx.design.routes_of(gateway);
-    let has_login = |route: &&crate::design::Route| {
-        route.port.auth == crate::design::Auth::Own && !route.is_tcp()
+    let has_login = |route: &&crate::language::design::Route| {
+        route.port.auth == crate::language::design::Auth::Own && !route.is_tcp()
     };
     let route =
         routes.iter().find(|route| route.secret().is_some()).or(routes.iter().find(has_login))?;

@@ -1,12 +1,12 @@
 use std::collections::BTreeSet;
 
 use super::{Case, gateways};
-use crate::base::Diagnostic;
-use crate::base::{Report, Severity};
-use crate::design::{Bgp, Gateway, Network};
-use crate::manifests::Object;
-use crate::manifests::kinds;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::language::design::{Bgp, Gateway, Network};
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::Diagnostic;
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1906",
@@ -56,8 +56,9 @@ fn host_cases(cx: &Context, gateway: &Gateway) -> [Case; 2] {
             .iter()
             .any(|host| cx.topology.address_on(*host, id).is_none_or(|address| address.of_pods))
     };
-    let is_management =
-        |id: crate::design::NetworkId| cx.design.fabrics[cx.design.networks[id].fabric].management;
+    let is_management = |id: crate::language::design::NetworkId| {
+        cx.design.fabrics[cx.design.networks[id].fabric].management
+    };
     [
         (
             hosts.is_empty() && cx.whole,

@@ -1,11 +1,11 @@
 use super::unsupported_gateway_feature::controller_for;
-use crate::base::Span;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Auth, Route};
-use crate::manifests::Object;
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
+use crate::language::design::{Auth, Route};
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, report_all};
+use crate::support::base::Span;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1908",

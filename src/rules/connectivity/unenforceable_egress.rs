@@ -1,10 +1,10 @@
 use super::{Case, report_first};
-use crate::base::Diagnostic;
-use crate::base::{Report, Severity};
-use crate::design::Existing;
-use crate::design::{Design, Distribution, Reacher, WorkloadWord};
-use crate::manifests::Object;
+use crate::k8s::manifests::Object;
+use crate::language::design::Existing;
+use crate::language::design::{Design, Distribution, Reacher, WorkloadWord};
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::Diagnostic;
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1910",
@@ -63,7 +63,7 @@ fn internal_cases(cx: &Context, source: &Reacher) -> [Case; 3] {
     let has_service = |id| {
         cx.manifests.iter().any(|manifest| {
             manifest.workload == id
-                && manifest.all_of(crate::manifests::kinds::SERVICE).next().is_some()
+                && manifest.all_of(crate::k8s::manifests::kinds::SERVICE).next().is_some()
         })
     };
     let mut called = source

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{BEHIND_SIDECAR, Route, Workload};
+use crate::language::design::{BEHIND_SIDECAR, Route, Workload};
 use crate::rules::programs::Command;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1904",

@@ -1,15 +1,17 @@
 use std::collections::BTreeSet;
 
 use super::{Case, gateways};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::GatewayController::{self, Agentgateway, Cilium, Nginx, Site, Traefik};
-use crate::design::{
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::language::design::GatewayController::{
+    self, Agentgateway, Cilium, Nginx, Site, Traefik,
+};
+use crate::language::design::{
     Auth, Balancer, Capability, Cluster, Cni, Distribution, Existing, Gateway, IssuerWord,
     Protocol, Route,
 };
-use crate::manifests::Object;
-use crate::manifests::kinds;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1909",

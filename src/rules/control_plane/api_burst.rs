@@ -1,7 +1,7 @@
-use crate::base::names::{count_of, grouped};
-use crate::base::{Diagnostic, Severity};
-use crate::design::{ControlPlane, Host};
+use crate::language::design::{ControlPlane, Host};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Need, Rule, cores};
+use crate::support::base::names::{count_of, grouped};
+use crate::support::base::{Diagnostic, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1308",

@@ -1,6 +1,6 @@
-use crate::base::{Report, Severity};
-use crate::design::Existing;
+use crate::language::design::Existing;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1313",

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{ControlPlane, DiskInterface, Suggest as _};
+use crate::language::design::{ControlPlane, DiskInterface, Suggest as _};
 use crate::rules::storage::unknown_disk::free_disks;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1305",

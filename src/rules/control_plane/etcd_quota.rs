@@ -1,7 +1,7 @@
-use crate::base::names::{count_of, grouped};
-use crate::base::{Diagnostic, Quantity, Severity};
-use crate::design::{ControlPlane, Suggest as _};
+use crate::language::design::{ControlPlane, Suggest as _};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
+use crate::support::base::names::{count_of, grouped};
+use crate::support::base::{Diagnostic, Quantity, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1307",
@@ -51,7 +51,7 @@ struct Etcd<'a> {
 fn disk(
     cx: &Context,
     control_plane: &ControlPlane,
-    hosts: &[crate::design::HostId],
+    hosts: &[crate::language::design::HostId],
 ) -> Option<Quantity> {
     let name = control_plane.etcd_disk.as_deref().unwrap_or("boot");
     let hosts = cx.one_host_per_system(hosts);

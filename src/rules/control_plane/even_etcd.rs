@@ -1,6 +1,6 @@
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::ControlPlane;
+use crate::language::design::ControlPlane;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1302",

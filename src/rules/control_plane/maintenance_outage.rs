@@ -1,8 +1,8 @@
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
+use crate::plan::simulate::failures::Dependencies;
+use crate::plan::topology::graph::Device;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::simulate::failures::Dependencies;
-use crate::topology::graph::Device;
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1311",

@@ -2,10 +2,10 @@ use std::net::IpAddr;
 
 use rustc_hash::FxHashSet;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{ControlPlane, Suggest as _};
+use crate::language::design::{ControlPlane, Suggest as _};
+use crate::plan::topology::addresses::free_addresses;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
-use crate::topology::addresses::free_addresses;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1304",

@@ -1,9 +1,9 @@
 use super::shared_control_plane::SMALL_CLUSTER_HOSTS;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Controller, HostId, Pool, PoolRole, Workload};
-use crate::manifests::kinds;
-use crate::manifests::{Manifest, Object, Pods};
-use crate::nodes::{PodShape, gpu_resource};
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::{Manifest, Object, Pods};
+use crate::language::design::{Controller, HostId, Pool, PoolRole, Workload};
+use crate::plan::nodes::{PodShape, gpu_resource};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
 

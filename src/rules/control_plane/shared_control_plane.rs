@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{ControlPlane, Host, Pool, PoolRole};
+use crate::language::design::{ControlPlane, Host, Pool, PoolRole};
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1301",
@@ -44,7 +44,7 @@ fn check_pools(cx: &Context, plane: &ControlPlane) -> impl Iterator<Item = Optio
 }
 
 fn on_gpu_host(plane: &ControlPlane, host: &Host) -> Diagnostic {
-    let gpus = crate::base::names::count_of(host.system.gpus().count(), "GPU");
+    let gpus = crate::support::base::names::count_of(host.system.gpus().count(), "GPU");
     RULE.diagnostic(format!("host `{}` runs the control plane and also has {gpus}", host.name))
         .at(plane.at.head, "control plane")
         .at(host.at.head, format!("`{}` has GPUs", host.system.name))
@@ -95,7 +95,7 @@ fn is_large(group: &ManifestPods) -> bool {
 }
 
 fn check_manifest(cx: &Context, group: &ManifestPods) -> Option<Diagnostic> {
-    group.pools(cx).find(|pool| pool.role == crate::design::PoolRole::ControlPlane)?;
+    group.pools(cx).find(|pool| pool.role == crate::language::design::PoolRole::ControlPlane)?;
     let message = format!(
         "{} requests at least 16GiB of memory per pod and can run on control plane nodes",
         group.object

@@ -1,11 +1,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{FailureDomain, Host, HostId, Storage, StoragePart, Suggest as _};
-use crate::manifests::Object;
-use crate::manifests::kinds;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::language::design::{FailureDomain, Host, HostId, Storage, StoragePart, Suggest as _};
+use crate::plan::topology::graph::Device;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, storage};
-use crate::topology::graph::Device;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1310",

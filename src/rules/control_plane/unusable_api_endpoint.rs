@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::api_endpoint::API_PORT;
-use crate::design::{ControlPlane, Suggest as _, Vip};
+use crate::language::design::api_endpoint::API_PORT;
+use crate::language::design::{ControlPlane, Suggest as _, Vip};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1312",

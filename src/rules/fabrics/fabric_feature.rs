@@ -1,10 +1,10 @@
-use crate::base::names::grouped;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{
+use crate::language::design::{
     Fabric, FabricId, FabricKind, FabricWord, Network, Redundancy, SWITCH_HOSTS, ShapeWord,
     SubnetManager, Suggest as _, SwitchModel, SwitchOs, hosts_of,
 };
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::names::grouped;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0510",

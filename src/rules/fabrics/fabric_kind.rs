@@ -1,6 +1,6 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, FabricWord, SwitchModel, SwitchedLink};
+use crate::language::design::{Fabric, FabricWord, SwitchModel, SwitchedLink};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, rdma, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0508",

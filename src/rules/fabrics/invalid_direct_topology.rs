@@ -1,7 +1,7 @@
-use crate::base::{Report, Severity};
-use crate::design::{Shape, SwitchedLink};
+use crate::language::design::{Shape, SwitchedLink};
 use crate::rules::report_first;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0514",

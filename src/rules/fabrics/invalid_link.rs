@@ -2,11 +2,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use petgraph::unionfind::UnionFind;
 
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{DeviceKind, Gpu, Link, LinkMedium, System};
+use crate::language::design::{DeviceKind, Gpu, Link, LinkMedium, System};
+use crate::plan::topology::host::matrix::pcie_gbps;
+use crate::plan::topology::host::{DeviceGraph, interface, is_direct, links_of, pairs};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::host::matrix::pcie_gbps;
-use crate::topology::host::{DeviceGraph, interface, is_direct, links_of, pairs};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0303",

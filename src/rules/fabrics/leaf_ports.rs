@@ -1,14 +1,14 @@
 use std::collections::BTreeMap;
 
 use super::unplanned;
-use crate::base::names::{count_of, list_of};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, FabricId, Suggest as _};
+use crate::language::design::{Fabric, FabricId, Suggest as _};
+use crate::plan::topology::fabric::alternatives::feasible_edits;
+use crate::plan::topology::fabric::attach::attached;
+use crate::plan::topology::ports::{Mbps, quantity};
+use crate::plan::topology::{Fault, Tier};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, with_prune_note};
-use crate::topology::fabric::alternatives::feasible_edits;
-use crate::topology::fabric::attach::attached;
-use crate::topology::ports::{Mbps, quantity};
-use crate::topology::{Fault, Tier};
+use crate::support::base::names::{count_of, list_of};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0504",

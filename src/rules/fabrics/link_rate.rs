@@ -1,10 +1,10 @@
 use super::{planned, unplanned};
-use crate::base::{Diagnostic, Quantity, Rational, Report, Severity};
-use crate::design::{Fabric, PortRef, Suggest as _};
+use crate::language::design::{Fabric, PortRef, Suggest as _};
+use crate::plan::topology::Fault;
+use crate::plan::topology::links::host_rate;
+use crate::plan::topology::ports::quantity;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
-use crate::topology::Fault;
-use crate::topology::links::host_rate;
-use crate::topology::ports::quantity;
+use crate::support::base::{Diagnostic, Quantity, Rational, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0507",

@@ -1,8 +1,8 @@
 use super::unplanned;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, LinkType, PortRef, SwitchedLink};
+use crate::language::design::{Fabric, LinkType, PortRef, SwitchedLink};
+use crate::plan::topology::{Fault, Tier};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
-use crate::topology::{Fault, Tier};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0501",

@@ -1,16 +1,16 @@
 //! Reports Ethernet and RoCE configurations in which links or hosts carry no traffic.
 
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{
+use crate::language::design::{
     Distribution, Edit, Fabric, FabricId, Network, NetworkId, Pool, Rdma, ShapeWord, Suggest as _,
     SwitchOs,
 };
+use crate::plan::topology::bonds::has_bonds;
+use crate::plan::topology::forwarding::idle_host_links;
 use crate::rules::addresses::{routed_help, spans_leaves};
 use crate::rules::checks::named_checks;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
-use crate::topology::bonds::has_bonds;
-use crate::topology::forwarding::idle_host_links;
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0515",
@@ -222,7 +222,7 @@ fn sonic_spine(fabric: &Fabric) -> Option<Diagnostic> {
 }
 
 fn uplink_loop(cx: &Context, id: FabricId, fabric: &Fabric) -> Option<Diagnostic> {
-    let leaves = cx.topology.fabrics[id].count(crate::topology::Tier::Leaf);
+    let leaves = cx.topology.fabrics[id].count(crate::plan::topology::Tier::Leaf);
     let (_, source) = cx.fabrics().find(|(other, source)| {
         source.uplink.as_ref().is_some_and(|uplink| {
             let (is_outgoing, is_incoming) = (*other == id, uplink.fabric == Some(id));

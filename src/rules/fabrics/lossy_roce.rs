@@ -1,6 +1,6 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, FabricWord, Suggest as _};
+use crate::language::design::{Fabric, FabricWord, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, rdma, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0513",
@@ -16,7 +16,7 @@ pub static RULE: Rule = Rule {
 fn check(cx: &Context, report: &mut Report) {
     let fabrics = cx
         .fabrics()
-        .filter(|(_, fabric)| fabric.topology != crate::design::Shape::Direct)
+        .filter(|(_, fabric)| fabric.topology != crate::language::design::Shape::Direct)
         .map(|(_, fabric)| fabric);
     let roce = fabrics.filter(|fabric| fabric.word() == FabricWord::Roce);
     report_all(report, roce.map(check_fabric));

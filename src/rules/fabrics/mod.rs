@@ -22,8 +22,8 @@ pub(super) mod switch_count;
 pub(super) mod switch_model;
 
 use super::{Context, Rule};
-use crate::design::{Fabric, FabricId};
-use crate::topology::Fault;
+use crate::language::design::{Fabric, FabricId};
+use crate::plan::topology::Fault;
 
 /// The rules in this group, sorted by code.
 pub static RULES: &[&Rule] = &[
@@ -83,7 +83,7 @@ fn planned<'a>(cx: &Context<'a>) -> impl Iterator<Item = (FabricId, &'a Fabric)>
 }
 
 /// The leaf's maximum port rate, if the fabric's first NIC is faster.
-fn slower_leaf(cx: &Context, fabric: &Fabric) -> Option<crate::base::Quantity> {
+fn slower_leaf(cx: &Context, fabric: &Fabric) -> Option<crate::support::base::Quantity> {
     let fastest = fabric
         .leaf
         .as_ref()?
@@ -91,7 +91,7 @@ fn slower_leaf(cx: &Context, fabric: &Fabric) -> Option<crate::base::Quantity> {
         .iter()
         .filter_map(|cage| cage.rate)
         .max_by_key(|rate| rate.value)?;
-    let rate = crate::topology::links::port_bandwidth(
+    let rate = crate::plan::topology::links::port_bandwidth(
         fabric,
         cx.design.nic_port(*fabric.attach.first()?)?,
     );
@@ -99,12 +99,15 @@ fn slower_leaf(cx: &Context, fabric: &Fabric) -> Option<crate::base::Quantity> {
 }
 
 /// `fat_tree` has three tiers by default, but published designs also use the word for two.
-fn two_tiers<'a>(cx: &Context<'a>, id: crate::design::FabricId) -> Option<crate::design::Edit<'a>> {
-    use crate::topology::fabric::{attach::attached, size::sizes};
+fn two_tiers<'a>(
+    cx: &Context<'a>,
+    id: crate::language::design::FabricId,
+) -> Option<crate::language::design::Edit<'a>> {
+    use crate::plan::topology::fabric::{attach::attached, size::sizes};
 
     let at = &cx.design.fabrics[id].at;
     let mut fabric = cx.design.fabrics[id].clone();
-    let crate::design::Shape::FatTree(tree) = &mut fabric.topology else { return None };
+    let crate::language::design::Shape::FatTree(tree) = &mut fabric.topology else { return None };
     tree.tiers = 2;
 
     sizes(&fabric, &attached(cx.design, id, &cx.topology.switches).ok()?).ok()?;

@@ -1,7 +1,7 @@
-use crate::base::sheet::Cell;
-use crate::base::{Diagnostic, Dimension, Quantity, Report, Severity};
-use crate::design::{Fabric, FabricId, ShapeWord, Suggest as _};
+use crate::language::design::{Fabric, FabricId, ShapeWord, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::support::base::sheet::Cell;
+use crate::support::base::{Diagnostic, Dimension, Quantity, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0503",

@@ -1,10 +1,10 @@
-use crate::base::names::list_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{DeviceKind, Fabric, System};
+use crate::language::design::{DeviceKind, Fabric, System};
+use crate::plan::topology::DeviceGraph;
+use crate::plan::topology::host::{Bottleneck, Sender};
 use crate::rules::host_paths::{ShowPath as _, shortfall};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::DeviceGraph;
-use crate::topology::host::{Bottleneck, Sender};
+use crate::support::base::names::list_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0301",

@@ -2,9 +2,9 @@ use std::collections::BTreeSet;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{DeviceKind, Fabric, FabricId, PortRef};
+use crate::language::design::{DeviceKind, Fabric, FabricId, PortRef};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0516",

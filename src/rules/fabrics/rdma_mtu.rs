@@ -1,9 +1,9 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Network;
-use crate::design::{Fabric, Suggest as _};
-use crate::manifests::Object;
-use crate::manifests::kinds;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::language::design::Network;
+use crate::language::design::{Fabric, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, addresses, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0512",

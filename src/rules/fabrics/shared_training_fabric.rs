@@ -1,8 +1,8 @@
-use crate::base::{Diagnostic, Dimension, Quantity, Report, Severity};
-use crate::design::{Fabric, FabricId, Network, NetworkId, Pool, Storage, Workload};
-use crate::nodes::resources::rail_rate;
+use crate::language::design::{Fabric, FabricId, Network, NetworkId, Pool, Storage, Workload};
+use crate::plan::nodes::resources::rail_rate;
+use crate::plan::topology::ports::{mbps, quantity};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
-use crate::topology::ports::{mbps, quantity};
+use crate::support::base::{Diagnostic, Dimension, Quantity, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0511",

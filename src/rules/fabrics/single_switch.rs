@@ -1,9 +1,9 @@
 use super::planned;
-use crate::base::names::grouped;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, FabricId, NetworkId, hosts_of};
+use crate::language::design::{Fabric, FabricId, NetworkId, hosts_of};
+use crate::plan::topology::analysis::Loss;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
-use crate::topology::analysis::Loss;
+use crate::support::base::names::grouped;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0509",

@@ -1,9 +1,9 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{DeviceKind, Pool, Storage, System};
+use crate::language::design::{DeviceKind, Pool, Storage, System};
+use crate::plan::topology::DeviceGraph;
+use crate::plan::topology::host::Sender;
 use crate::rules::host_paths::{ShowPath as _, shortfall};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::DeviceGraph;
-use crate::topology::host::Sender;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0304",

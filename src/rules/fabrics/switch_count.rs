@@ -1,8 +1,8 @@
 use super::unplanned;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, Suggest as _};
+use crate::language::design::{Fabric, Suggest as _};
+use crate::plan::topology::Fault;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::Fault;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0505",

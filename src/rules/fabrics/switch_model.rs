@@ -1,8 +1,8 @@
 use super::unplanned;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, Suggest as _};
+use crate::language::design::{Fabric, Suggest as _};
+use crate::plan::topology::Fault;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::Fault;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0502",
@@ -23,7 +23,12 @@ fn check(cx: &Context, report: &mut Report) {
     }
 }
 
-fn no_switch(cx: &Context, id: crate::design::FabricId, fabric: &Fabric, tier: &str) -> Diagnostic {
+fn no_switch(
+    cx: &Context,
+    id: crate::language::design::FabricId,
+    fabric: &Fabric,
+    tier: &str,
+) -> Diagnostic {
     RULE.diagnostic(format!("fabric `{}` has no {tier} switch model", fabric.name))
         .at(fabric.at.field("topology"), format!("this topology requires {tier} switches"))
         .at(fabric.at.head, format!("`{tier}` is not set"))

@@ -1,10 +1,10 @@
-use crate::base::image::ImageRef;
-use crate::base::version::Version;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Gpu, GpuVendor, Pool, PoolGpu, Suggest as _};
+use crate::language::design::{Gpu, GpuVendor, Pool, PoolGpu, Suggest as _};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::versions::driver;
+use crate::support::base::image::ImageRef;
+use crate::support::base::version::Version;
+use crate::support::base::{Diagnostic, Report, Severity};
+use crate::support::versions::driver;
 
 pub static RULE: Rule = Rule {
     code: "AIC0809",
@@ -165,7 +165,7 @@ fn check_program(cx: &Context, program: &Program) -> Option<Diagnostic> {
 }
 
 fn engine_cuda(image: &str) -> Option<(u32, u32)> {
-    let record = crate::design::Engine::of_image(image)?.record();
+    let record = crate::language::design::Engine::of_image(image)?.record();
     record.is_pinned(image).then_some(record.cuda)
 }
 

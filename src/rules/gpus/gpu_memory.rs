@@ -1,9 +1,9 @@
-use crate::base::{Diagnostic, Quantity, Rational, Report, Severity};
-use crate::design::devices::{Division, Gpus};
-use crate::design::model_fit::{VLLM_UTILIZATION, fraction_for};
-use crate::design::{Engine, Gpu, Pool, Suggest as _, Workload, gpu_choice};
+use crate::language::design::devices::{Division, Gpus};
+use crate::language::design::model_fit::{VLLM_UTILIZATION, fraction_for};
+use crate::language::design::{Engine, Gpu, Pool, Suggest as _, Workload, gpu_choice};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule, workloads};
+use crate::support::base::{Diagnostic, Quantity, Rational, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0811",

@@ -1,9 +1,9 @@
-use crate::base::version::Version;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Existing;
-use crate::design::{GpuVendor, Pool, PoolGpu, Word as _};
+use crate::language::design::Existing;
+use crate::language::design::{GpuVendor, Pool, PoolGpu, Word as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
-use crate::versions::{DRIVERS, driver};
+use crate::support::base::version::Version;
+use crate::support::base::{Diagnostic, Report, Severity};
+use crate::support::versions::{DRIVERS, driver};
 
 pub static RULE: Rule = Rule {
     code: "AIC0804",

@@ -1,12 +1,12 @@
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::devices::Gpus;
-use crate::design::{
+use crate::language::design::devices::Gpus;
+use crate::language::design::{
     ComputePartition, GpuVendor, Host, MemoryPartition, Pool, PoolRole, SharingMode, Suggest as _,
 };
 use crate::rules::{
     Check::Plain, Context, Coverage::*, Rule, manifests, queues, report_all, workloads,
 };
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0803",

@@ -1,6 +1,6 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Cluster, MigStrategy, Pool, Scheduler};
+use crate::language::design::{Cluster, MigStrategy, Pool, Scheduler};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0806",

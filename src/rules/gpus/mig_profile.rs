@@ -1,12 +1,12 @@
 use std::cmp::Reverse;
 
-use crate::base::compact::Order as _;
-use crate::base::names::nearest;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Gpu, Mig, MigProfile, MigStrategy, Pool, Suggest as _};
+use crate::language::design::{Gpu, Mig, MigProfile, MigStrategy, Pool, Suggest as _};
 use crate::rules::{
     Check::Plain, Context, Coverage::*, Rule, manifests, queues, report_all, workloads,
 };
+use crate::support::base::compact::Order as _;
+use crate::support::base::names::nearest;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0801",

@@ -1,8 +1,8 @@
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Mig, MigStrategy, Pool, Suggest as _, Workload};
-use crate::manifests::{Manifest, Object, Pods};
-use crate::nodes::PodShape;
+use crate::k8s::manifests::{Manifest, Object, Pods};
+use crate::language::design::{Mig, MigStrategy, Pool, Suggest as _, Workload};
+use crate::plan::nodes::PodShape;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0802",

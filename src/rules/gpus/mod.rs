@@ -13,7 +13,7 @@ pub(super) mod shared_gpu;
 pub(super) mod unsupported_imex;
 
 use super::Rule;
-use crate::base::version::Version;
+use crate::support::base::version::Version;
 
 /// The rules in this group, sorted by code.
 pub static RULES: &[&Rule] = &[
@@ -36,7 +36,7 @@ const ROCM: [(&str, &str); 3] = [("cdna3", "6.0"), ("cdna4", "7.0"), ("rdna4", "
 
 /// Returns the GPU's minimum ROCm version if `version` is older. A version without a patch number
 /// means the latest patch.
-fn first_rocm(gpu: &crate::design::Gpu, version: &str) -> Option<&'static str> {
+fn first_rocm(gpu: &crate::language::design::Gpu, version: &str) -> Option<&'static str> {
     let (_, first) = ROCM.iter().find(|entry| Some(entry.0) == gpu.architecture.as_deref())?;
     Version::parse(&format!("{version}.99"))?.is_before(first).then_some(first)
 }

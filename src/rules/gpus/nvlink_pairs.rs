@@ -1,6 +1,6 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Host, Pool, PoolId, Workload};
+use crate::language::design::{Host, Pool, PoolId, Workload};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0810",

@@ -1,9 +1,9 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::devices::Gpus;
-use crate::design::{Pool, Sharing, SharingMode, Suggest as _, Workload};
-use crate::nodes::PodShape;
+use crate::language::design::devices::Gpus;
+use crate::language::design::{Pool, Sharing, SharingMode, Suggest as _, Workload};
+use crate::plan::nodes::PodShape;
 use crate::rules::programs::gpus;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0805",

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::FabricWord;
-use crate::design::{Design, Host, HostId, Pool, Suggest as _, Workload};
+use crate::language::design::FabricWord;
+use crate::language::design::{Design, Host, HostId, Pool, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, kubernetes, manifests, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0807",

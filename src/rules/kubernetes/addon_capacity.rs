@@ -1,14 +1,14 @@
 use std::collections::BTreeMap;
 
-use crate::base::compact::IntoMap as _;
-use crate::base::names::count_of;
-use crate::base::quantity::format_bytes;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Suggest as _, Workload, WorkloadId, WorkloadWord};
-use crate::nodes::PodShape;
-use crate::nodes::placement::{Proof, addons::DAEMON_SET};
+use crate::language::design::{Suggest as _, Workload, WorkloadId, WorkloadWord};
+use crate::plan::nodes::PodShape;
+use crate::plan::nodes::placement::{Proof, addons::DAEMON_SET};
 use crate::rules::workloads::room::{Room, memory, role_prefix};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, workloads};
+use crate::support::base::compact::IntoMap as _;
+use crate::support::base::names::count_of;
+use crate::support::base::quantity::format_bytes;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1412",

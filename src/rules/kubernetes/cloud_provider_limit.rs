@@ -1,8 +1,8 @@
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Capacity, Distribution, Host, Pool, Rdma};
-use crate::nodes::clouds;
-use crate::nodes::registration::may_register;
+use crate::language::design::{Capacity, Distribution, Host, Pool, Rdma};
+use crate::plan::nodes::clouds;
+use crate::plan::nodes::registration::may_register;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 mod ranges;
 

@@ -1,9 +1,9 @@
-use crate::addons::validate::{is_plain, is_repository};
-use crate::base::names::Grammar;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Cluster, Existing, Family, Pool};
+use crate::language::design::{Cluster, Existing, Family, Pool};
+use crate::plan::addons::validate::{is_plain, is_repository};
 use crate::rules::{Case, report_first};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::names::Grammar;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1415",
@@ -43,7 +43,7 @@ fn cgroup_v1(cluster: &Cluster, pool: &Pool) -> Option<Diagnostic> {
         .kernel_args
         .iter()
         .filter_map(|arg| arg.strip_prefix("systemd.unified_cgroup_hierarchy="));
-    let is_refused = crate::versions::minor(&cluster.kubernetes) >= Some(35);
+    let is_refused = crate::support::versions::minor(&cluster.kubernetes) >= Some(35);
     (is_refused && values.any(|value| ["0", "false"].contains(&value))).then(|| {
         let message =
             format!("pool `{}` selects cgroup v1, on which the kubelet does not start", pool.name);

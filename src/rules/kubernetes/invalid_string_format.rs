@@ -3,12 +3,14 @@ use std::net::IpAddr;
 
 use rustc_hash::FxHashSet;
 
-use crate::base::names::{Grammar, dns_label_fault};
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::Cluster;
-use crate::design::devices::identity::pci_address;
-use crate::design::{Design, Mount, Nic, Pool, Queue, ServedPort, Storage, SystemRow, Workload};
+use crate::language::design::Cluster;
+use crate::language::design::devices::identity::pci_address;
+use crate::language::design::{
+    Design, Mount, Nic, Pool, Queue, ServedPort, Storage, SystemRow, Workload,
+};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
+use crate::support::base::names::{Grammar, dns_label_fault};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1408",

@@ -1,9 +1,9 @@
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Allocation, Cluster, Pool, Rdma};
+use crate::language::design::{Allocation, Cluster, Pool, Rdma};
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
-use crate::versions::packages::OPENSHIFT;
-use crate::versions::{Feature, minor};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
+use crate::support::versions::packages::OPENSHIFT;
+use crate::support::versions::{Feature, minor};
 
 pub static RULE: Rule = Rule {
     code: "AIC1407",
@@ -111,7 +111,7 @@ const FIELDS: [(&str, u32); 5] = [
 
 fn check_pod_fields(cx: &Context, group: &ManifestPods) -> Option<Diagnostic> {
     let version = &cx.design.cluster.kubernetes;
-    let minor = crate::versions::minor(version)?;
+    let minor = crate::support::versions::minor(version)?;
     FIELDS.iter().filter(|(_, first)| minor < *first).find_map(|(path, first)| {
         let (node, field) = (group.spec().all(path).next()?, path.rsplit('.').next()?);
         Some(

@@ -2,10 +2,12 @@ use std::collections::BTreeSet;
 
 use rustc_hash::FxHashMap;
 
-use crate::base::names::dns_label_fault;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Controller, Design, GATEWAYS, Host, Origin, Queue, Workload, WorkloadId};
+use crate::language::design::{
+    Controller, Design, GATEWAYS, Host, Origin, Queue, Workload, WorkloadId,
+};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::names::dns_label_fault;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1402",
@@ -74,8 +76,8 @@ fn names<'a>(cx: &Context<'a>) -> impl Iterator<Item = Name<'a>> {
 fn host_names(design: &Design) -> impl Iterator<Item = Name<'_>> {
     // Existing nodes often have fully qualified names.
     let is_node_name = |host: &Host| {
-        design.cluster.has(crate::design::Existing::Kubernetes)
-            && crate::base::names::Grammar::Subdomain.holds(&host.name)
+        design.cluster.has(crate::language::design::Existing::Kubernetes)
+            && crate::support::base::names::Grammar::Subdomain.holds(&host.name)
     };
     let hosts = design.hosts.iter().filter(move |host| host.sound && !is_node_name(host));
     hosts.map(|host| ("host", &host.name, &host.at, ""))

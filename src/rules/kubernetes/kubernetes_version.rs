@@ -1,8 +1,8 @@
-use crate::base::names::nearest;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Cluster, Existing};
+use crate::language::design::{Cluster, Existing};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::versions::{KUBERNETES, is_release, kubernetes};
+use crate::support::base::names::nearest;
+use crate::support::base::{Diagnostic, Report, Severity};
+use crate::support::versions::{KUBERNETES, is_release, kubernetes};
 
 pub static RULE: Rule = Rule {
     code: "AIC1403",
@@ -19,10 +19,10 @@ fn check(cx: &Context, report: &mut Report) {
     let cluster = &cx.design.cluster;
     if cluster.sound && kubernetes(&cluster.kubernetes).is_none() {
         let runs = cluster.has(Existing::Kubernetes)
-            && crate::versions::minor(&cluster.kubernetes).is_some();
+            && crate::support::versions::minor(&cluster.kubernetes).is_some();
         report.push(if runs {
             existing_cluster_warning(cluster)
-        } else if crate::versions::is_newer_than_known(&cluster.kubernetes) {
+        } else if crate::support::versions::is_newer_than_known(&cluster.kubernetes) {
             newer_version(cluster)
         } else {
             unknown_version(cluster)
@@ -67,7 +67,7 @@ fn has_unknown_suffix(version: &str) -> bool {
 }
 
 fn newer_version(cluster: &Cluster) -> Diagnostic {
-    let release = crate::versions::kubernetes_patch(&cluster.kubernetes);
+    let release = crate::support::versions::kubernetes_patch(&cluster.kubernetes);
     let message = format!(
         "Kubernetes {} is newer than this `aic`, so its changes are not checked",
         cluster.kubernetes

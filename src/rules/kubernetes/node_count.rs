@@ -1,7 +1,7 @@
-use crate::base::names::grouped;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Cluster;
+use crate::language::design::Cluster;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::names::grouped;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1401",

@@ -1,11 +1,11 @@
 use std::collections::BTreeSet;
 
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{
+use crate::language::design::{
     Distribution, Existing, Pool, PoolId, PoolRole, Provisioner, Raid, Storage, StorageWord,
     TrainingForm, Volume, VolumeId, Workload, WorkloadWord, group_hosts,
 };
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1417",

@@ -1,6 +1,6 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Cluster, Network, Suggest as _, hosts_of};
+use crate::language::design::{Cluster, Network, Suggest as _, hosts_of};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1405",
@@ -20,7 +20,8 @@ fn check(cx: &Context, report: &mut Report) {
         report_all(
             report,
             [
-                check_ranges(cluster).filter(|_| !cluster.has(crate::design::Existing::Kubernetes)),
+                check_ranges(cluster)
+                    .filter(|_| !cluster.has(crate::language::design::Existing::Kubernetes)),
                 unnamed,
                 check_infiniband(cx),
             ],
@@ -31,7 +32,8 @@ fn check(cx: &Context, report: &mut Report) {
 /// Source: cilium/cilium, pull request 37553.
 fn check_infiniband(cx: &Context) -> Option<Diagnostic> {
     let cluster = &cx.design.cluster;
-    let pods = cluster.pods.as_ref().filter(|own| own.cni == crate::design::Cni::Cilium)?;
+    let pods =
+        cluster.pods.as_ref().filter(|own| own.cni == crate::language::design::Cni::Cilium)?;
     let network = cx.design.networks.get(pods.network?)?;
     cx.design.fabrics.get(network.fabric).filter(|own| own.is_infiniband())?;
 

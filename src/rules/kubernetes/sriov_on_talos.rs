@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::devices::Ports;
-use crate::design::{Capability, Design, Pool, Rdma};
+use crate::language::design::devices::Ports;
+use crate::language::design::{Capability, Design, Pool, Rdma};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1409",

@@ -1,9 +1,9 @@
 use std::collections::BTreeSet;
 
-use crate::base::{Report, Severity};
-use crate::design::install_disk::Unselectable;
-use crate::design::{Distribution, Existing};
+use crate::language::design::install_disk::Unselectable;
+use crate::language::design::{Distribution, Existing};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1418",

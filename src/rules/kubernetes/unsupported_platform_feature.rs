@@ -1,11 +1,11 @@
-use crate::base::version::Version;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{
+use crate::k8s::manifests::Object;
+use crate::language::design::{
     Capability, Cluster, Cni, ControlPlane, Distribution, Encapsulation, Existing, GpuVendor, Os,
     Pods, Pool, Storage, Word as _,
 };
-use crate::manifests::Object;
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::version::Version;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 mod addresses;
 mod clouds;

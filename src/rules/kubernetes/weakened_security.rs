@@ -1,8 +1,8 @@
-use crate::base::names::list_of;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Existing, PodSecurity, Queue, Rdma, Workload, WorkloadWord};
-use crate::manifests::security::{BASELINE_CAPABILITIES, Violation, violations};
+use crate::k8s::manifests::security::{BASELINE_CAPABILITIES, Violation, violations};
+use crate::language::design::{Existing, PodSecurity, Queue, Rdma, Workload, WorkloadWord};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::names::list_of;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1416",

@@ -1,6 +1,6 @@
 use super::{as_built, report_rows};
-use crate::base::{Report, Severity};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1802",

@@ -9,9 +9,9 @@ pub(super) mod unlisted_hosts;
 pub(super) mod unmatched_rows;
 
 use super::{Context, Rule};
-use crate::base::Report;
-use crate::design::{Fabric, RowFault};
-use crate::topology::fabric::as_built::AsBuilt;
+use crate::language::design::{Fabric, RowFault};
+use crate::plan::topology::fabric::as_built::AsBuilt;
+use crate::support::base::Report;
 
 /// The rules in this group, sorted by code.
 pub static RULES: &[&Rule] = &[

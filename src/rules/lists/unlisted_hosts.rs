@@ -1,7 +1,7 @@
 use super::as_built;
-use crate::base::names::{count_of, some_of};
-use crate::base::{Diagnostic, Report, Severity, Span};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::support::base::names::{count_of, some_of};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1805",

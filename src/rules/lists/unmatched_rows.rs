@@ -1,10 +1,10 @@
 use std::collections::BTreeSet;
 
 use super::as_built;
-use crate::base::names::{count_of, device, nearest, some_of};
-use crate::base::sheet::Cell;
-use crate::base::{Diagnostic, Report, Severity};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::support::base::names::{count_of, device, nearest, some_of};
+use crate::support::base::sheet::Cell;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1804",

@@ -1,12 +1,12 @@
 use std::collections::BTreeMap;
 
-use crate::base::compact::IntoMap as _;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Lock, Origin, replan};
-use crate::lock::{
+use crate::language::design::{Lock, Origin, replan};
+use crate::plan::lock::{
     Clash, Kind, Move, Price, Value, clashes, declared, is_recorded, merged, moves, planned,
 };
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::support::base::compact::IntoMap as _;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1701",
@@ -90,7 +90,8 @@ impl<'a> Origins<'a> {
         let ip = self.cx.design.lock.get(&change.path)?.addresses.get(key)?;
         let (_, network) =
             self.cx.networks().find(|(_, n)| Some(n.written_name()) == change.on.as_deref())?;
-        (!crate::topology::addresses::may_give(self.cx.design, network, *ip)).then_some(&network.at)
+        (!crate::plan::topology::addresses::may_give(self.cx.design, network, *ip))
+            .then_some(&network.at)
     }
 }
 
@@ -133,7 +134,7 @@ fn clash_diagnostic(
 fn renumbered_by_rename(
     cx: &Context,
     plan: &Lock,
-    id: crate::design::NetworkId,
+    id: crate::language::design::NetworkId,
 ) -> Option<Diagnostic> {
     let (network, is_node_network) =
         (&cx.design.networks[id], cx.design.node_network() == Some(id));

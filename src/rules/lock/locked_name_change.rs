@@ -2,10 +2,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashSet;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{LockedDevice, Origin};
-use crate::lock::{Kind, declared};
+use crate::language::design::{LockedDevice, Origin};
+use crate::plan::lock::{Kind, declared};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1703",

@@ -1,8 +1,8 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, FabricId, replan};
+use crate::language::design::{Fabric, FabricId, replan};
+use crate::plan::topology::Topology;
+use crate::plan::topology::ports::gbps_of;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::Topology;
-use crate::topology::ports::gbps_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1704",

@@ -1,10 +1,10 @@
 use super::unsatisfiable_pod_affinity::exclusive_domain_count;
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::manifests::kinds;
+use crate::k8s::manifests::kinds;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::programs::gpus;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1620",
@@ -57,7 +57,7 @@ fn surge_blocker(cx: &Context, group: &ManifestPods) -> Option<String> {
             cx.resolve_ref(group.object, kinds::PERSISTENT_VOLUME_CLAIM, name.as_str())
         })
         .collect();
-    let is_block = |claim: &&crate::manifests::Object| {
+    let is_block = |claim: &&crate::k8s::manifests::Object| {
         let storage = cx
             .design
             .storage_of_class(claim.root.str("spec.storageClassName"))

@@ -1,8 +1,8 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::manifests::Object;
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1614",

@@ -1,8 +1,8 @@
 use std::sync::Arc;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::manifests::yaml::Node;
+use crate::k8s::manifests::yaml::Node;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1609",

@@ -5,16 +5,16 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Capability, Cluster, Existing};
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods};
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::{Capability, Cluster, Existing};
 use crate::rules::checks::named_checks;
 use crate::rules::programs::Command;
 use crate::rules::{
     Check::Plain, Context, Coverage::*, NamedCheck, OnManifests::*, Rule, connectivity, report_all,
 };
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1627",

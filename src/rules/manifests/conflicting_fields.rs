@@ -3,14 +3,14 @@ mod drivers;
 
 use std::cmp::Ordering;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Workload, WorkloadKind};
-use crate::manifests::kinds;
-use crate::manifests::yaml::{self, Node};
-use crate::manifests::{Object, meets};
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::{self, Node};
+use crate::k8s::manifests::{Object, meets};
+use crate::language::design::{Workload, WorkloadKind};
 use crate::rules::checks::{NamedCheck, named_checks};
 use crate::rules::constraints::{Constraint, PODS, exceeds, repeated, violations};
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1619",

@@ -1,16 +1,16 @@
 use std::sync::Arc;
 
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::GpuVendor;
-use crate::design::{Host, HostId, Pool};
-use crate::manifests::Object;
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
-use crate::nodes::admission::{Refusal, certainly_selects, refusal};
-use crate::nodes::pool_label;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
+use crate::language::design::GpuVendor;
+use crate::language::design::{Host, HostId, Pool};
+use crate::plan::nodes::admission::{Refusal, certainly_selects, refusal};
+use crate::plan::nodes::pool_label;
 use crate::rules::{
     Check::Plain, Context, Coverage::*, OnManifests::*, Rule, control_plane, report_all,
 };
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1606",

@@ -1,10 +1,10 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Workload;
-use crate::manifests::Object;
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
+use crate::language::design::Workload;
 use crate::rules::programs::has_gpus;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1621",
@@ -88,7 +88,7 @@ fn check_loading(cx: &Context, workload: &Workload) -> Option<Diagnostic> {
     let volume =
         cx.design.volumes.get(mount.volume).filter(|_| cx.whole && cx.topology.is_complete())?;
     let limit = cx.topology.intact(cx.design).replica_path(workload, volume)?.read()?;
-    let seconds = model.weights(model.dtype) / crate::base::quantity::to_f64(limit.rate);
+    let seconds = model.weights(model.dtype) / crate::support::base::quantity::to_f64(limit.rate);
     (seconds > startup.whole() as f64).then(|| {
         let message = format!(
             "workload `{}` allows {startup} to start, but reading its model takes at least {:.0} s",

@@ -1,14 +1,14 @@
 use rustc_hash::FxHashMap;
 
-use crate::base::names::Grammar;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::manifests::Object;
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
 use crate::rules::{
     Check::Plain, Context, Coverage::*, OnManifests::*, Rule, kubernetes, report_all,
 };
-use crate::versions;
+use crate::support::base::names::Grammar;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
+use crate::support::versions;
 
 pub static RULE: Rule = Rule {
     code: "AIC1618",

@@ -4,15 +4,15 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use serde_json::Value;
 
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Capability, Design, HostId, Network};
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods};
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::{Capability, Design, HostId, Network};
 use crate::rules::checks::named_checks;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, addresses};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1625",

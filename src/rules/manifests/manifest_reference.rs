@@ -1,5 +1,5 @@
-use crate::base::Severity;
 use crate::rules::{Check::Bundle, Coverage::*, OnManifests::*, Rule};
+use crate::support::base::Severity;
 
 pub static RULE: Rule = Rule {
     code: "AIC1604",

@@ -3,19 +3,19 @@ mod validation;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::base::compact::{IntoMap as _, Order as _};
-use crate::base::names::nearest;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::Controller;
-use crate::manifests::kinds;
-use crate::manifests::pods::quantity;
-use crate::manifests::validate::Refusal;
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods};
-use crate::nodes::resources::in_bytes;
-use crate::openapi::Cause;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::pods::quantity;
+use crate::k8s::manifests::validate::Refusal;
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods};
+use crate::k8s::openapi::Cause;
+use crate::language::design::Controller;
+use crate::plan::nodes::resources::in_bytes;
 use crate::rules::manifest_query::has_pods_new_in_0_2;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, constraints};
+use crate::support::base::compact::{IntoMap as _, Order as _};
+use crate::support::base::names::nearest;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1602",
@@ -475,7 +475,7 @@ fn fractional_byte(name: &str, amount: &Node) -> Option<Diagnostic> {
 /// Reports an unknown resource name, or a quantity that is invalid for its resource.
 fn invalid_resource(name: &str, amount: &Node) -> Option<Diagnostic> {
     let (value, page) = (parsed(amount)?, name.strip_prefix("hugepages-").and_then(quantity));
-    let is_device = name.contains('/') && crate::base::names::Grammar::Key.holds(name);
+    let is_device = name.contains('/') && crate::support::base::names::Grammar::Key.holds(name);
     let (problem, help) = match page {
         _ if value < 0 => ("is negative", "use 0 or more"),
         Some(page) if page <= 0 || value % page != 0 => {

@@ -1,12 +1,12 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Capability, Existing, Scheduler, Storage, StorageWord};
-use crate::manifests::Object;
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
+use crate::language::design::{Capability, Existing, Scheduler, Storage, StorageWord};
 use crate::rules::checks::named_checks;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::programs::Command;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1622",

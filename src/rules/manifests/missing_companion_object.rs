@@ -1,11 +1,11 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Existing;
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, selectors};
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, selectors};
+use crate::language::design::Existing;
 use crate::rules::checks::named_checks;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1624",

@@ -1,8 +1,8 @@
-use crate::base::names::{nearest, some_of};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::manifests::Object;
-use crate::openapi::table;
+use crate::k8s::manifests::Object;
+use crate::k8s::openapi::table;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
+use crate::support::base::names::{nearest, some_of};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1615",

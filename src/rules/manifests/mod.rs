@@ -33,11 +33,11 @@ pub(super) mod unspecified_gpu_model;
 pub(super) mod volume_binding_conflict;
 
 use super::{Context, Rule};
-use crate::base::Diagnostic;
-use crate::design::Workload;
-use crate::manifests::validate::{Refusal, Verdict};
-use crate::manifests::{Object, Pods};
-use crate::nodes::PodShape;
+use crate::k8s::manifests::validate::{Refusal, Verdict};
+use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::Workload;
+use crate::plan::nodes::PodShape;
+use crate::support::base::Diagnostic;
 
 /// The manifest rules, sorted by code.
 pub static RULES: &[&Rule] = &[
@@ -113,7 +113,7 @@ fn with_version_note(cx: &Context, object: &Object, diagnostic: Diagnostic) -> D
     // Without a design, nothing says which version of the operator is installed.
     let mut surveys = cx.manifests.iter().filter_map(|manifest| manifest.survey.as_ref());
     if surveys.any(|survey| !survey.has_design && !survey.has_schemas) {
-        let severity = diagnostic.severity.min(crate::base::Severity::Warning);
+        let severity = diagnostic.severity.min(crate::support::base::Severity::Warning);
         return diagnostic.with_severity(severity);
     }
     if cx.design.cluster.existing.is_empty() { diagnostic } else { diagnostic.since("0.2.0") }

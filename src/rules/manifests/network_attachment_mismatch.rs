@@ -1,12 +1,12 @@
 use std::collections::BTreeMap;
 
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Design, Rdma};
-use crate::manifests::{Object, Pods};
-use crate::nodes::PodShape;
-use crate::nodes::resources::{RailPort, rail_ports};
+use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::{Design, Rdma};
+use crate::plan::nodes::PodShape;
+use crate::plan::nodes::resources::{RailPort, rail_ports};
 use crate::rules::manifest_query::ManifestPods;
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 use super::pods;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};

@@ -1,5 +1,5 @@
-use crate::base::Severity;
 use crate::rules::{Check::Bundle, Coverage::*, Rule};
+use crate::support::base::Severity;
 
 pub static RULE: Rule = Rule {
     code: "AIC1630",

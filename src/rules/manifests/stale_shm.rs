@@ -1,10 +1,10 @@
 use std::sync::Arc;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods, kinds};
-use crate::nodes::PodShape;
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods, kinds};
+use crate::plan::nodes::PodShape;
 use crate::rules::programs::gpus;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 use super::pods;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, report_all};

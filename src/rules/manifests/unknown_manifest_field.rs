@@ -1,8 +1,8 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::manifests::validate::{Refusal, Verdict};
-use crate::manifests::{Object, spelling};
-use crate::openapi::Cause;
+use crate::k8s::manifests::validate::{Refusal, Verdict};
+use crate::k8s::manifests::{Object, spelling};
+use crate::k8s::openapi::Cause;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1610",

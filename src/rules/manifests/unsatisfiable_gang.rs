@@ -1,11 +1,11 @@
 use std::collections::BTreeSet;
 
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::Workload;
-use crate::design::WorkloadKind;
-use crate::manifests::kinds;
-use crate::manifests::{Object, Pods};
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::Workload;
+use crate::language::design::WorkloadKind;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1608",

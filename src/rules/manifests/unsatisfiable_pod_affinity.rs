@@ -1,14 +1,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Host, HostId};
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods};
-use crate::nodes::PodShape;
-use crate::nodes::admission::refusal;
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::{Host, HostId};
+use crate::plan::nodes::PodShape;
+use crate::plan::nodes::admission::refusal;
 use crate::rules::manifest_query::ManifestPods;
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 use super::pods;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, queues};

@@ -1,13 +1,13 @@
 use super::pods;
-use crate::base::names::nearest;
-use crate::base::{Diagnostic, Id, Report, Severity, Span};
-use crate::design::{HostId, Pool, PoolRole};
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods};
-use crate::nodes::admission::{Applicant, Refusal};
-use crate::nodes::runtime::class;
-use crate::nodes::{PodShape, format_amount};
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::{HostId, Pool, PoolRole};
+use crate::plan::nodes::admission::{Applicant, Refusal};
+use crate::plan::nodes::runtime::class;
+use crate::plan::nodes::{PodShape, format_amount};
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, workloads};
+use crate::support::base::names::nearest;
+use crate::support::base::{Diagnostic, Id, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1603",
@@ -75,7 +75,7 @@ fn is_due_to_queue(cx: &Context, object: &Object, pods: &Pods, shape: &PodShape)
         cx.nodes.allocatable(*host).is_some_and(|allocatable| shape.fits(allocatable))
     });
     fitting.any(|host| {
-        crate::nodes::admission::refusal(cx.design, cx.nodes, spec, host, false).is_none()
+        crate::plan::nodes::admission::refusal(cx.design, cx.nodes, spec, host, false).is_none()
     })
 }
 

@@ -1,10 +1,10 @@
-use crate::base::names::{list_of, nearest};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Existing;
-use crate::manifests::Object;
-use crate::manifests::validate::{Verdict, apis_of};
-use crate::openapi::{is_built_in, table};
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::validate::{Verdict, apis_of};
+use crate::k8s::openapi::{is_built_in, table};
+use crate::language::design::Existing;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
+use crate::support::base::names::{list_of, nearest};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1616",

@@ -1,12 +1,12 @@
 use std::collections::BTreeSet;
 
-use crate::base::names::list_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods};
-use crate::nodes::PodShape;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods};
+use crate::plan::nodes::PodShape;
 use crate::rules::programs::is_gpu;
+use crate::support::base::names::list_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 use super::pods;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all, workloads};
@@ -33,7 +33,7 @@ fn check_pods(cx: &Context, object: &Object, pods: &Pods, shape: &PodShape) -> O
     let spec = pods.spec().filter(|_| shape.requests.keys().any(|name| is_gpu(name)))?;
     // A ResourceClaim may select devices by attribute, and a `mixed` pool mixes models
     // intentionally.
-    let is_mixed = |host: &crate::design::HostId| {
+    let is_mixed = |host: &crate::language::design::HostId| {
         cx.nodes.pool_of_host[*host].is_some_and(|id| cx.design.pools[id].mixed)
     };
     let chooses = || {

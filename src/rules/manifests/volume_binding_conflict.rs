@@ -1,12 +1,12 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{HostId, Pool, Storage, Workload};
-use crate::manifests::Object;
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
-use crate::nodes::admission::is_among;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
+use crate::language::design::{HostId, Pool, Storage, Workload};
+use crate::plan::nodes::admission::is_among;
 use crate::rules::checks::named_checks;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1626",

@@ -3,10 +3,10 @@
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::{Diagnostic, FileId, Fix, SourceMap, Span};
-use crate::design::Design;
+use crate::language::design::Design;
+use crate::language::syntax;
 use crate::rules::consequences::origins;
-use crate::syntax;
+use crate::support::base::{Diagnostic, FileId, Fix, SourceMap, Span};
 
 /// A file with syntax errors is parsed once for each fix, so only this many are offered.
 const MOST_REPARSES: usize = 50;

@@ -3,13 +3,13 @@
 
 use super::placeholders::Placeholders;
 use super::{Stage, rendered};
-use crate::base::{Diagnostic, FileId, Severity, SourceMap};
-use crate::design::Design;
-use crate::manifests::files::Survey;
-use crate::manifests::{Manifest, kinds};
-use crate::nodes::Nodes;
+use crate::k8s::manifests::files::Survey;
+use crate::k8s::manifests::{Manifest, kinds};
+use crate::language::design::Design;
+use crate::plan::nodes::Nodes;
 use crate::rules::OnManifests::{Competes, Conflict, SharedCapacity};
 use crate::rules::{Context, has};
+use crate::support::base::{Diagnostic, FileId, Severity, SourceMap};
 
 pub(super) struct Files<'a> {
     pub manifest: &'a Manifest,

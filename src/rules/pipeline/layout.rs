@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::compact::Order as _;
-use crate::base::{Diagnostic, SourceMap, Span};
-use crate::syntax::ast::{Block, Item, ItemKind};
+use crate::language::syntax::ast::{Block, Item, ItemKind};
+use crate::support::base::compact::Order as _;
+use crate::support::base::{Diagnostic, SourceMap, Span};
 
 type Replacement = (Span, String);
 
@@ -32,8 +32,9 @@ pub(super) fn fit(sources: &SourceMap, diagnostics: &mut [Diagnostic]) {
         for edit in &mut fix.edits {
             let (file, source) = (edit.0.file, sources.get(edit.0.file));
             if source.name.ends_with(".aic") && (edit.1.is_empty() || edit.1.contains(' ')) {
-                let tree =
-                    trees.entry(file).or_insert_with(|| crate::syntax::parse(file, &source.text).0);
+                let tree = trees
+                    .entry(file)
+                    .or_insert_with(|| crate::language::syntax::parse(file, &source.text).0);
                 if let Some(fitted) = fitted(&tree.items, &source.text, edit) {
                     *edit = fitted;
                 }
@@ -69,11 +70,11 @@ fn missing_import(sources: &SourceMap, (span, name): &Replacement) -> Option<Rep
 
     let text = &source.text;
     let start = (text.find(LIST)? + LIST.len()) as u32;
-    crate::lang::stdlib::find(name)?;
+    crate::language::lang::stdlib::find(name)?;
 
     let is_import = span.start < start + text[start as usize..].find('}')? as u32;
-    let is_known =
-        is_import || text.split(|c| !crate::syntax::is_word_char(c)).any(|word| word == name);
+    let is_known = is_import
+        || text.split(|c| !crate::language::syntax::is_word_char(c)).any(|word| word == name);
     (!is_known).then(|| (Span { start, end: start, ..*span }, format!("{name}, ")))
 }
 

@@ -6,12 +6,12 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::files::Files;
-use crate::base::names::some_of;
-use crate::base::text::regex;
-use crate::base::{Diagnostic, FileId, SourceMap, Span};
-use crate::manifests::yaml::Node;
+use crate::k8s::manifests::yaml::Node;
 use crate::rules::OnManifests::{FieldNames, Syntax};
 use crate::rules::{self, Rule, has};
+use crate::support::base::names::some_of;
+use crate::support::base::text::regex;
+use crate::support::base::{Diagnostic, FileId, SourceMap, Span};
 
 /// The placeholder syntaxes of envsubst, Jinja, Helm, Kustomize variables and documentation.
 static PLACEHOLDER: LazyLock<Regex> = LazyLock::new(|| {

@@ -4,10 +4,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::files::Files;
-use crate::base::{Diagnostic, FileId, Severity, Span};
-use crate::manifests::Object;
-use crate::manifests::files::Rendering;
-use crate::manifests::kustomize::{is_kustomization, parent};
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::files::Rendering;
+use crate::k8s::manifests::kustomize::{is_kustomization, parent};
+use crate::support::base::{Diagnostic, FileId, Severity, Span};
 
 pub(super) fn attribute(files: &Files, diagnostics: &mut Vec<Diagnostic>) {
     // Several overlays can share a faulty base.

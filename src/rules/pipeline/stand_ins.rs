@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::{Diagnostic, SourceMap};
-use crate::syntax::mistyped::placeholder_name;
+use crate::language::syntax::mistyped::placeholder_name;
+use crate::support::base::{Diagnostic, SourceMap};
 
 pub(super) fn restore_names(sources: &SourceMap, diagnostics: &mut [Diagnostic]) {
     // A large file can have thousands of errors, so each file is read only once.

@@ -1,7 +1,7 @@
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Host, Manager, Pool, PoolRole, Suggest as _};
+use crate::language::design::{Host, Manager, Pool, PoolRole, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, cores, manifests, report_all};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0701",

@@ -1,9 +1,9 @@
 use std::collections::BTreeMap;
 
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Host, HostId, Pool, PoolId};
+use crate::language::design::{Host, HostId, Pool, PoolId};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0707",

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Quantity, Report, Severity};
-use crate::design::{HugePages, Pool, Suggest as _, Workload};
-use crate::nodes::resources::hugepage_resource;
+use crate::language::design::{HugePages, Pool, Suggest as _, Workload};
+use crate::plan::nodes::resources::hugepage_resource;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::{Diagnostic, Quantity, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0705",

@@ -1,7 +1,7 @@
 use super::pages_key;
-use crate::base::{Diagnostic, Quantity, Report, Severity};
-use crate::design::{Host, HugePages, Pool, Suggest as _};
+use crate::language::design::{Host, HugePages, Pool, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
+use crate::support::base::{Diagnostic, Quantity, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0703",

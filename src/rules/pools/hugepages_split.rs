@@ -1,7 +1,7 @@
 use super::pages_key;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{HugePages, Pool, Suggest as _, System};
+use crate::language::design::{HugePages, Pool, Suggest as _, System};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0706",

@@ -1,6 +1,6 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Pool, System};
+use crate::language::design::{Pool, System};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0717",

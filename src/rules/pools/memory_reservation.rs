@@ -1,6 +1,6 @@
-use crate::base::{Diagnostic, Quantity, Report, Severity};
-use crate::design::{Host, Manager, Pool, Suggest as _};
+use crate::language::design::{Host, Manager, Pool, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
+use crate::support::base::{Diagnostic, Quantity, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0702",

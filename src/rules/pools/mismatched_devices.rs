@@ -1,11 +1,11 @@
 use std::collections::BTreeSet;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{FabricId, HostId, Pool, Storage};
-use crate::nodes::resources::rail_ports;
+use crate::language::design::{FabricId, HostId, Pool, Storage};
+use crate::plan::nodes::resources::rail_ports;
+use crate::plan::simulate::collectives;
 use crate::rules::host_paths::ShowPath as _;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::simulate::collectives;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0715",
@@ -99,7 +99,7 @@ fn check_device_names(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
 fn check_sockets(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
     let id = *pool.hosts.first()?;
     let (system, ports) =
-        (&cx.host(id).system, crate::nodes::resources::rails(cx.design, pool, id));
+        (&cx.host(id).system, crate::plan::nodes::resources::rails(cx.design, pool, id));
     let graph = cx.topology.graph(system)?;
     let nics: BTreeSet<u16> = ports.iter().map(|(_, port)| port.device).collect();
     let sockets: BTreeSet<u16> =
@@ -129,7 +129,8 @@ fn check_sockets(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
 /// If every failure domain stores an equal share of the data, the smallest domain limits capacity.
 fn check_disks(cx: &Context, storage: &Storage) -> Option<Diagnostic> {
     storage.parts().iter().find_map(|part| {
-        let sizes = crate::topology::storage::domains(cx.design, storage, part.failure_domain);
+        let sizes =
+            crate::plan::topology::storage::domains(cx.design, storage, part.failure_domain);
         let (min, max) = (sizes.iter().min()?.to_integer(), sizes.iter().max()?.to_integer());
         (sizes.len() as i64 == part.width() && min > 0 && max >= 2 * min).then(|| {
             RULE.diagnostic_since(

@@ -1,9 +1,9 @@
 use std::collections::BTreeSet;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Architecture, Host, HostId, Pool, PoolRole, Suggest as _, System};
-use crate::nodes::resources::rail_ports;
+use crate::language::design::{Architecture, Host, HostId, Pool, PoolRole, Suggest as _, System};
+use crate::plan::nodes::resources::rail_ports;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0708",

@@ -19,7 +19,7 @@ pub(super) mod too_many_numa_nodes;
 pub(super) mod uneven_numa;
 
 use super::{Context, Rule};
-use crate::design::Pool;
+use crate::language::design::Pool;
 
 /// The pool rules, sorted by code.
 pub static RULES: &[&Rule] = &[

@@ -1,11 +1,11 @@
 use std::collections::BTreeSet;
 
-use crate::base::compact::Order as _;
-use crate::base::{Diagnostic, Severity, Span};
-use crate::design::{Host, Manager, NumaPolicy, Pool, PoolId, Suggest as _, Workload};
-use crate::nodes::{PodShape, Resources};
+use crate::language::design::{Host, Manager, NumaPolicy, Pool, PoolId, Suggest as _, Workload};
+use crate::plan::nodes::{PodShape, Resources};
 use crate::rules::programs::is_gpu;
 use crate::rules::{Calculation, Check::Computed, Context, OnManifests::*, Rule};
+use crate::support::base::compact::Order as _;
+use crate::support::base::{Diagnostic, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0709",

@@ -1,9 +1,9 @@
 use std::collections::BTreeMap;
 
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Host, HostId, Pool, PoolId};
-use crate::nodes::levels;
+use crate::language::design::{Host, HostId, Pool, PoolId};
+use crate::plan::nodes::levels;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0711",

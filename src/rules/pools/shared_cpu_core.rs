@@ -1,8 +1,8 @@
 use super::threads_per_core;
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Manager, Pool, Suggest as _, Workload};
+use crate::language::design::{Manager, Pool, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0713",

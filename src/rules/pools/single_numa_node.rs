@@ -1,14 +1,16 @@
 use std::collections::BTreeMap;
 
-use crate::base::compact::IntoMap as _;
-use crate::base::names::{count_of, list_of};
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{HostId, Manager, NumaPolicy, NumaScope, Pool, Suggest as _, WorkloadWord};
-use crate::manifests::pods::{Amounts, requests_of};
-use crate::nodes::resources::{format_amount, is_gpu};
-use crate::nodes::{PodShape, Resources};
+use crate::k8s::manifests::pods::{Amounts, requests_of};
+use crate::language::design::{
+    HostId, Manager, NumaPolicy, NumaScope, Pool, Suggest as _, WorkloadWord,
+};
+use crate::plan::nodes::resources::{format_amount, is_gpu};
+use crate::plan::nodes::{PodShape, Resources};
+use crate::plan::simulate::topology_manager::{Admission, Demand};
 use crate::rules::{Check::Plain, Context, Rule};
-use crate::simulate::topology_manager::{Admission, Demand};
+use crate::support::base::compact::IntoMap as _;
+use crate::support::base::names::{count_of, list_of};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0704",

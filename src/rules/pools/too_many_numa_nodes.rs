@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{NumaPolicy, Pool, Suggest as _, System};
+use crate::language::design::{NumaPolicy, Pool, Suggest as _, System};
+use crate::plan::simulate::topology_manager::MAX_NUMA_NODES;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::simulate::topology_manager::MAX_NUMA_NODES;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0716",

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Host, NumaPolicy, Pool, Workload, WorkloadId};
+use crate::language::design::{Host, NumaPolicy, Pool, Workload, WorkloadId};
 use crate::rules::programs::gpus;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0712",

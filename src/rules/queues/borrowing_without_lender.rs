@@ -1,12 +1,12 @@
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Existing;
-use crate::design::schedulers::Lending;
-use crate::design::{PoolId, PoolQuota, Queue, QueueId};
-use crate::manifests::Object;
-use crate::manifests::kinds;
-use crate::nodes::resources::gpus_of_pool;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::language::design::Existing;
+use crate::language::design::schedulers::Lending;
+use crate::language::design::{PoolId, PoolQuota, Queue, QueueId};
+use crate::plan::nodes::resources::gpus_of_pool;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, at_most, report_all};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1102",

@@ -1,7 +1,7 @@
-use crate::base::{Report, Severity};
-use crate::design::{Existing, Scheduler};
-use crate::manifests::kinds;
+use crate::k8s::manifests::kinds;
+use crate::language::design::{Existing, Scheduler};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1112",

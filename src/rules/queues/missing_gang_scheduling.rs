@@ -1,10 +1,10 @@
 use std::collections::BTreeMap;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Design, HostId, Level, Pool, Suggest as _, Workload};
-use crate::nodes::resources::is_gpu;
-use crate::nodes::{PodShape, Resources, levels};
+use crate::language::design::{Design, HostId, Level, Pool, Suggest as _, Workload};
+use crate::plan::nodes::resources::is_gpu;
+use crate::plan::nodes::{PodShape, Resources, levels};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, workloads};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1105",

@@ -34,8 +34,8 @@ pub static RULES: &[&Rule] = &[
 /// Returns the guaranteed GPU quotas of a Kueue, Volcano or KAI queue in a user manifest, with
 /// their source locations.
 pub(super) fn guaranteed_gpus(
-    queue: &crate::manifests::Object,
-) -> impl Iterator<Item = (i128, crate::base::Span)> {
+    queue: &crate::k8s::manifests::Object,
+) -> impl Iterator<Item = (i128, crate::support::base::Span)> {
     use super::programs::is_gpu;
     let root = &queue.root;
     let kueue = root

@@ -1,13 +1,13 @@
 use std::collections::BTreeSet;
 
-use crate::base::compact::Order as _;
-use crate::base::names::{count_of, grouped, list_of};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::PoolId;
-use crate::manifests::kinds;
-use crate::nodes::queues::quotas::Quota;
-use crate::nodes::resources::gpus_of_pool;
+use crate::k8s::manifests::kinds;
+use crate::language::design::PoolId;
+use crate::plan::nodes::queues::quotas::Quota;
+use crate::plan::nodes::resources::gpus_of_pool;
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::compact::Order as _;
+use crate::support::base::names::{count_of, grouped, list_of};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1101",

@@ -1,16 +1,16 @@
 use std::collections::BTreeSet;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Scheduler::{Kai, Kube, Kueue, Volcano};
-use crate::design::TrainingForm::Pytorchjob;
-use crate::design::{
+use crate::language::design::Scheduler::{Kai, Kube, Kueue, Volcano};
+use crate::language::design::TrainingForm::Pytorchjob;
+use crate::language::design::{
     Allocation, Cluster, Level, Origin, PoolId, Preemption, Queue, QueueId, Reclaim, Scheduler,
     Workload, WorkloadKind, WorkloadWord,
 };
-use crate::nodes::queues::quotas::default_priority;
+use crate::plan::nodes::queues::quotas::default_priority;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule};
-use crate::versions::Feature;
+use crate::support::base::{Diagnostic, Report, Severity};
+use crate::support::versions::Feature;
 
 pub static RULE: Rule = Rule {
     code: "AIC1108",
@@ -271,7 +271,7 @@ fn reclaims_differently(cx: &Context, queue: &Queue) -> bool {
 fn gpu_resources<'a>(cx: &'a Context, queue: &'a Queue) -> impl Iterator<Item = &'a String> {
     let all =
         queue.pools.iter().filter_map(|pool| cx.nodes.pool_allocatable(&cx.design.pools[*pool]));
-    all.flat_map(|all| all.keys()).filter(|name| crate::nodes::resources::is_gpu(name))
+    all.flat_map(|all| all.keys()).filter(|name| crate::plan::nodes::resources::is_gpu(name))
 }
 
 fn claims_gpus(cx: &Context, pool: PoolId) -> bool {

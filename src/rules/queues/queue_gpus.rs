@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Amount, Pool, Queue, QueueId};
-use crate::nodes::resources::in_bytes;
+use crate::language::design::{Amount, Pool, Queue, QueueId};
+use crate::plan::nodes::resources::in_bytes;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1103",

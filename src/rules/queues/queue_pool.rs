@@ -1,8 +1,8 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Pool, Queue, Suggest as _, Workload};
+use crate::language::design::{Pool, Queue, Suggest as _, Workload};
 use crate::rules::{
     Check::Plain, Context, Coverage::*, Rule, gpus, manifests, pools, rdma, workloads,
 };
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1104",

@@ -1,7 +1,7 @@
-use crate::base::{Report, Severity};
-use crate::design::{Controller, Scheduler};
-use crate::nodes::PodShape;
+use crate::language::design::{Controller, Scheduler};
+use crate::plan::nodes::PodShape;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, storage};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1111",

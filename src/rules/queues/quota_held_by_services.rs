@@ -4,12 +4,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::names::{count_of, grouped};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Preemption, Queue, QueueId, Workload};
-use crate::nodes::queues::Share;
-use crate::nodes::resources::is_gpu;
+use crate::language::design::{Preemption, Queue, QueueId, Workload};
+use crate::plan::nodes::queues::Share;
+use crate::plan::nodes::resources::is_gpu;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, workloads};
+use crate::support::base::names::{count_of, grouped};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1109",

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::schedulers::Waiting;
-use crate::design::{Suggest as _, Workload, WorkloadId, WorkloadWord};
+use crate::language::design::schedulers::Waiting;
+use crate::language::design::{Suggest as _, Workload, WorkloadId, WorkloadWord};
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1110",

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Level, Scheduler, Workload, WorkloadId};
+use crate::language::design::{Level, Scheduler, Workload, WorkloadId};
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1107",

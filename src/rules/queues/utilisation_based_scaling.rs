@@ -1,8 +1,8 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Metric, Workload};
-use crate::manifests::Object;
-use crate::manifests::kinds;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::language::design::{Metric, Workload};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1106",

@@ -1,11 +1,11 @@
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{FabricId, Rack, Suggest as _};
+use crate::language::design::{FabricId, Rack, Suggest as _};
+use crate::plan::topology::cables::{TooLong, place};
+use crate::plan::topology::fabric::Medium;
+use crate::plan::topology::links::{Replacement, replacements};
+use crate::plan::topology::{End, LinkPlan};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::cables::{TooLong, place};
-use crate::topology::fabric::Medium;
-use crate::topology::links::{Replacement, replacements};
-use crate::topology::{End, LinkPlan};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0407",

@@ -1,8 +1,8 @@
 use super::kilowatts;
-use crate::base::Rational;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Host;
+use crate::language::design::Host;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::Rational;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0411",

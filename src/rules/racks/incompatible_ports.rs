@@ -1,10 +1,10 @@
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::Suggest as _;
+use crate::language::design::Suggest as _;
+use crate::plan::topology::links::{Kind, Kinds};
+use crate::plan::topology::ports::quantity;
+use crate::plan::topology::{End, LinkPlan};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::links::{Kind, Kinds};
-use crate::topology::ports::quantity;
-use crate::topology::{End, LinkPlan};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0412",

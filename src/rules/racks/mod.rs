@@ -17,9 +17,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::{Context, Rule};
-use crate::base::{Diagnostic, Dimension, Quantity, Rational, Report};
-use crate::design::Rack;
-use crate::topology::racks::{Load, Sum};
+use crate::language::design::Rack;
+use crate::plan::topology::racks::{Load, Sum};
+use crate::support::base::{Diagnostic, Dimension, Quantity, Rational, Report};
 
 /// The rack rules, sorted by code.
 pub static RULES: &[&Rule] = &[
@@ -38,11 +38,15 @@ pub static RULES: &[&Rule] = &[
 ];
 
 fn kilowatts(value: Rational) -> Quantity {
-    Quantity { value, dimension: Dimension::Power, unit: crate::base::quantity::find_unit("kW") }
+    Quantity {
+        value,
+        dimension: Dimension::Power,
+        unit: crate::support::base::quantity::find_unit("kW"),
+    }
 }
 
 fn with_rack_count(diagnostic: Diagnostic, others: usize) -> Diagnostic {
-    let others = crate::base::names::count_of(others, "more rack");
+    let others = crate::support::base::names::count_of(others, "more rack");
     diagnostic.note(format!("this also applies to {others}"))
 }
 
@@ -50,7 +54,10 @@ fn with_rack_count(diagnostic: Diagnostic, others: usize) -> Diagnostic {
 /// total. The highest total comes first, because its suggestion suits all of the racks.
 #[derive(Default)]
 struct GroupedDiagnostics {
-    groups: BTreeMap<(crate::base::Span, &'static str, Reverse<Rational>), (Diagnostic, usize)>,
+    groups: BTreeMap<
+        (crate::support::base::Span, &'static str, Reverse<Rational>),
+        (Diagnostic, usize),
+    >,
 }
 
 impl GroupedDiagnostics {
@@ -96,7 +103,7 @@ fn check_racks(
 }
 
 /// The watts of each rack that versions before 0.6 did not count.
-fn added_power(cx: &Context) -> crate::base::Table<Rack, Rational> {
+fn added_power(cx: &Context) -> crate::support::base::Table<Rack, Rational> {
     let mut all = cx.design.racks.map(|_| Rational::default());
     for host in cx.design.hosts.iter().filter(|host| host.had_no_power()) {
         if let Some(rack) = host.rack {
@@ -127,7 +134,7 @@ fn describe_part(name: &str, count: usize, power: Option<Quantity>) -> String {
 }
 
 fn device_count(load: &Load) -> String {
-    crate::base::names::count_of(
+    crate::support::base::names::count_of(
         load.hosts.values().chain(load.switches.values()).map(|(n, _)| n).sum(),
         "piece",
     )

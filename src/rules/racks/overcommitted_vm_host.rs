@@ -1,9 +1,9 @@
 use std::collections::BTreeMap;
 
-use crate::base::{Report, Severity};
-use crate::design::{Host, HostId};
+use crate::language::design::{Host, HostId};
 use crate::rules::{Case, report_first};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0410",

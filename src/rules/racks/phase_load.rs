@@ -1,6 +1,6 @@
-use crate::base::quantity::to_f64;
-use crate::base::{Diagnostic, Severity};
-use crate::design::{Host, Rack, RackId, Supply};
+use crate::language::design::{Host, Rack, RackId, Supply};
+use crate::support::base::quantity::to_f64;
+use crate::support::base::{Diagnostic, Severity};
 
 use super::rack_loads;
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};

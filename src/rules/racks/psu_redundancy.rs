@@ -1,11 +1,11 @@
 use std::collections::BTreeSet;
 
 use super::kilowatts;
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Rational, Report, Severity};
-use crate::design::{Host, Rack, Suggest as _};
+use crate::language::design::{Host, Rack, Suggest as _};
+use crate::plan::topology::racks::{max_psus_per_feed, spare_psus};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::racks::{max_psus_per_feed, spare_psus};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Rational, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0409",

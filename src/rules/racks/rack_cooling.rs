@@ -1,8 +1,8 @@
 use super::{at_least, check_racks, describe_load, kilowatts};
-use crate::base::{Diagnostic, Quantity, Report, Severity};
-use crate::design::Rack;
+use crate::language::design::Rack;
+use crate::plan::topology::racks::Load;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::racks::Load;
+use crate::support::base::{Diagnostic, Quantity, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0405",

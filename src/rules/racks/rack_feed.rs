@@ -1,9 +1,9 @@
 use super::{at_least, check_racks, describe_load, kilowatts};
-use crate::base::quantity::to_f64;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Rack, Suggest as _, Supply};
+use crate::language::design::{Rack, Suggest as _, Supply};
+use crate::plan::topology::racks::Load;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::racks::Load;
+use crate::support::base::quantity::to_f64;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0403",

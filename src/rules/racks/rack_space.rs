@@ -1,9 +1,9 @@
 use std::collections::BTreeSet;
 
-use crate::base::{Diagnostic, Report, Severity, Span, Table};
-use crate::design::{Fabric, Host, Rack, RackId, Suggest as _};
+use crate::language::design::{Fabric, Host, Rack, RackId, Suggest as _};
+use crate::plan::topology::racks::{self, RackFault};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, with_prune_note};
-use crate::topology::racks::{self, RackFault};
+use crate::support::base::{Diagnostic, Report, Severity, Span, Table};
 
 pub static RULE: Rule = Rule {
     code: "AIC0402",

@@ -1,9 +1,9 @@
 use super::{at_least, check_racks, device_count};
-use crate::base::quantity::find_unit;
-use crate::base::{Diagnostic, Dimension, Quantity, Rational, Report, Severity};
-use crate::design::Rack;
+use crate::language::design::Rack;
+use crate::plan::topology::racks::Load;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::racks::Load;
+use crate::support::base::quantity::find_unit;
+use crate::support::base::{Diagnostic, Dimension, Quantity, Rational, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0406",

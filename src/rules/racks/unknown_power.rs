@@ -1,8 +1,8 @@
-use crate::base::quantity::to_f64;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Host, SwitchModel};
+use crate::language::design::{Host, SwitchModel};
+use crate::plan::topology::ports::mbps;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::ports::mbps;
+use crate::support::base::quantity::to_f64;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0404",

@@ -1,7 +1,7 @@
 //! The RDMA devices that a value of `NCCL_IB_HCA` selects. Source: NVIDIA/nccl, `matchIfList`.
 
-use crate::design::{HostId, Pool, Rdma};
-use crate::nodes::resources::rails;
+use crate::language::design::{HostId, Pool, Rdma};
+use crate::plan::nodes::resources::rails;
 use crate::rules::Context;
 
 struct DeviceList<'a> {
@@ -57,8 +57,9 @@ pub(super) fn conflict(cx: &Context, pool: &Pool, host: HostId, value: &str) -> 
     let rails = Vec::from_iter(rails(cx.design, pool, host).into_iter().map(|(_, port)| port));
     for (id, fabric) in cx.fabrics() {
         for port in cx.topology.ports_of_host(id, host) {
-            let identity =
-                crate::design::devices::identity::PortIdentity::of(cx.design, fabric, *port, 0);
+            let identity = crate::language::design::devices::identity::PortIdentity::of(
+                cx.design, fabric, *port, 0,
+            );
             let Some(name) = identity.rdma_device else { continue };
 
             // Only in the shared mode does a pod see the host's other devices.

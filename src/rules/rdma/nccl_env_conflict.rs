@@ -1,13 +1,13 @@
 use std::collections::BTreeMap;
 
-use crate::base::compact::IntoMap as _;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::Pool;
-use crate::nodes::resources::rail_ports;
+use crate::language::design::Pool;
+use crate::plan::nodes::resources::rail_ports;
+use crate::plan::simulate::collectives;
+use crate::plan::topology::host::Path;
 use crate::rules::programs::{Program, Variable};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
-use crate::simulate::collectives;
-use crate::topology::host::Path;
+use crate::support::base::compact::IntoMap as _;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC0904",

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Design, Existing, Fabric, Pool};
-use crate::nodes::resources::{RailPort, rail_ports};
+use crate::language::design::{Design, Existing, Fabric, Pool};
+use crate::plan::nodes::resources::{RailPort, rail_ports};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0903",

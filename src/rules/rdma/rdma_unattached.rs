@@ -1,10 +1,10 @@
 use rustc_hash::FxHashSet;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, FabricWord, Host, HostId, Pool, Rdma, Suggest as _};
-use crate::manifests::Object;
-use crate::manifests::kinds;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::language::design::{Fabric, FabricWord, Host, HostId, Pool, Rdma, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, pools, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0902",

@@ -1,6 +1,6 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Fabric, HostId, Pool, Suggest as _, Workload};
+use crate::language::design::{Fabric, HostId, Pool, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0901",
@@ -69,7 +69,7 @@ fn enabling<'a>(
     workload: &'a Workload,
     pool: &'a Pool,
     fabric: &Fabric,
-) -> crate::design::Edit<'a> {
+) -> crate::language::design::Edit<'a> {
     match pool.rdma {
         Some(_) => workload.at.edit("rdma", true),
         // The pool's file may not import the fabric, which is also the default.

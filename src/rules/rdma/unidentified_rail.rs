@@ -1,8 +1,8 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::devices::Ports;
-use crate::design::devices::identity::Naming;
-use crate::design::{Cluster, Distribution, Existing, Rdma};
+use crate::language::design::devices::Ports;
+use crate::language::design::devices::identity::Naming;
+use crate::language::design::{Cluster, Distribution, Existing, Rdma};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0907",

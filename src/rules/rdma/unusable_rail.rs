@@ -1,10 +1,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::names::{count_of, list_of};
-use crate::base::{Diagnostic, Id, Report, Severity};
-use crate::design::{Edit, Fabric, FabricId, Host, Link, Origin, Suggest as _, System};
+use crate::language::design::{Edit, Fabric, FabricId, Host, Link, Origin, Suggest as _, System};
+use crate::plan::topology::addresses::first_rail;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::addresses::first_rail;
+use crate::support::base::names::{count_of, list_of};
+use crate::support::base::{Diagnostic, Id, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0906",

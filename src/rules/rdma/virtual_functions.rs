@@ -1,6 +1,6 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Pool, Suggest as _};
+use crate::language::design::{Pool, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, addresses, manifests};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC0905",

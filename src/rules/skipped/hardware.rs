@@ -1,9 +1,9 @@
 //! The facts of racks, fabrics and hosts that checks can lack.
 
 use super::List;
-use crate::design::{Gpu, GpuVendor, Host, NumaPolicy, Pool, Rack};
+use crate::language::design::{Gpu, GpuVendor, Host, NumaPolicy, Pool, Rack};
+use crate::plan::topology::racks::Load;
 use crate::rules::Context;
-use crate::topology::racks::Load;
 
 pub(super) fn add(cx: &Context, list: &mut List) {
     for (rack, load) in cx.design.racks.iter().zip(cx.topology.loads(cx.design)) {
@@ -64,7 +64,10 @@ fn add_system(cx: &Context, pool: &Pool, host: &Host, list: &mut List) {
         list.add("AIC0702", &subject, "it sets no `memory`");
     }
     if pool.nodes.is_none()
-        && !system.devices.iter().any(|own| matches!(own.kind, crate::design::DeviceKind::Disk(_)))
+        && !system
+            .devices
+            .iter()
+            .any(|own| matches!(own.kind, crate::language::design::DeviceKind::Disk(_)))
     {
         list.add("AIC1004", &subject, "its ephemeral storage is unknown; declare `disk boot`");
     }

@@ -1,7 +1,7 @@
 //! The facts of storages and datasets that checks can lack.
 
 use super::List;
-use crate::design::{Holds, StorageWord};
+use crate::language::design::{Holds, StorageWord};
 use crate::rules::{Context, Need, capacity_need, throughput_needs};
 
 const NO_RATE: &str = "its throughput is unknown; a file server can declare `throughput`, \

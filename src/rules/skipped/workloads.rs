@@ -1,14 +1,14 @@
 //! The facts of programs, objects and their cluster that checks can lack.
 
 use super::List;
-use crate::design::{Existing, GpuVendor};
-use crate::manifests::kinds;
-use crate::nodes::admission::certainly_selects;
-use crate::nodes::placement::Proof;
+use crate::k8s::manifests::kinds;
+use crate::language::design::{Existing, GpuVendor};
+use crate::plan::nodes::admission::certainly_selects;
+use crate::plan::nodes::placement::Proof;
+use crate::plan::simulate::training::Step;
 use crate::rules::Context;
 use crate::rules::gpus::cuda_version::names_toolkit;
 use crate::rules::workloads::model_does_not_fit::missing_fact;
-use crate::simulate::training::Step;
 
 pub(super) fn add(cx: &Context, list: &mut List) {
     for program in cx.programs().filter(|program| program.gpus > 0) {
@@ -72,7 +72,7 @@ fn add_training(cx: &Context, list: &mut List) {
 fn add_loads(cx: &Context, list: &mut List) {
     for (_, workload, _) in cx.workloads() {
         if let Some(Err(reason)) =
-            crate::simulate::serving::of_workload(cx.design, cx.topology, workload)
+            crate::plan::simulate::serving::of_workload(cx.design, cx.topology, workload)
         {
             list.add("AIC1033", &workload.subject(), &reason);
         }

@@ -1,11 +1,11 @@
 use super::{is_single_node, kind_of};
-use crate::base::names::some_of;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{
+use crate::language::design::{
     Access, Edit, Mount, PartKind, Storage, StorageKind, Suggest as _, Volume, Workload,
 };
-use crate::nodes::placement::volumes::{SharedClaim, Sharing};
+use crate::plan::nodes::placement::volumes::{SharedClaim, Sharing};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::names::some_of;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1201",
@@ -81,7 +81,7 @@ fn check_mount(cx: &Context, workload: &Workload, mount: &Mount) -> [Option<Diag
 
 fn concurrent_pods(workload: &Workload) -> i64 {
     let factor = match workload.kind {
-        crate::design::WorkloadKind::Batch { completions, parallelism, .. } => {
+        crate::language::design::WorkloadKind::Batch { completions, parallelism, .. } => {
             parallelism.min(completions)
         }
         _ => workload

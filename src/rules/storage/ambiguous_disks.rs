@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::disks::Disks;
-use crate::design::{DeviceKind, Host, Storage};
+use crate::language::design::disks::Disks;
+use crate::language::design::{DeviceKind, Host, Storage};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1226",

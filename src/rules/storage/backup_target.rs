@@ -1,6 +1,6 @@
-use crate::base::{Report, Severity};
-use crate::design::{Distribution, Existing, Storage, StorageKind};
+use crate::language::design::{Distribution, Existing, Storage, StorageKind};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_first};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1223",

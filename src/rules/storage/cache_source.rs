@@ -1,7 +1,7 @@
 use super::mounted;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Suggest as _, Volume, VolumeId, Workload};
+use crate::language::design::{Suggest as _, Volume, VolumeId, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1215",

@@ -1,8 +1,10 @@
 use super::{checkpoints, storage_of};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Access, Checkpoint, PartKind, Storage, StorageWord, Suggest as _, Workload};
+use crate::language::design::{
+    Access, Checkpoint, PartKind, Storage, StorageWord, Suggest as _, Workload,
+};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1207",

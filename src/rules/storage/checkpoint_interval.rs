@@ -1,8 +1,8 @@
 use super::{checkpoints, gbs, seconds, storage_of};
-use crate::base::{Diagnostic, Rational, Report, Severity};
-use crate::design::{Checkpoint, Storage, Workload};
+use crate::language::design::{Checkpoint, Storage, Workload};
+use crate::plan::topology::graph::Limit;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::topology::graph::Limit;
+use crate::support::base::{Diagnostic, Rational, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1212",

@@ -1,7 +1,7 @@
 use super::checkpoints;
-use crate::base::{Diagnostic, Quantity, Rational, Report, Severity};
-use crate::design::{Checkpoint, Suggest as _, Volume, Workload};
+use crate::language::design::{Checkpoint, Suggest as _, Volume, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Quantity, Rational, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1204",
@@ -63,7 +63,11 @@ fn message(workload: &Workload, checkpoint: &Checkpoint, volume: &Volume) -> Str
 }
 
 /// Reports jobs whose checkpoints fit on the volume separately, but not together.
-fn check_total(cx: &Context, id: crate::design::VolumeId, volume: &Volume) -> Option<Diagnostic> {
+fn check_total(
+    cx: &Context,
+    id: crate::language::design::VolumeId,
+    volume: &Volume,
+) -> Option<Diagnostic> {
     let fitting = checkpoints(cx).filter(|(_, checkpoint)| {
         checkpoint.volume == id && needed(checkpoint).value <= volume.size.value
     });

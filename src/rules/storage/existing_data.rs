@@ -1,10 +1,10 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::drivers::NewVolume;
-use crate::design::{
+use crate::language::design::drivers::NewVolume;
+use crate::language::design::{
     Design, Storage, StorageWord, Suggest as _, Volume, VolumeId, Workload, WorkloadWord,
     split_server,
 };
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1230",

@@ -1,14 +1,14 @@
 use super::redundancy_span;
-use crate::base::Span;
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::FailureDomain;
-use crate::design::{Ceph, Storage, StoragePart, Suggest as _};
-use crate::manifests::kinds;
-use crate::manifests::{Object, yaml::Node};
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::{Object, yaml::Node};
+use crate::language::design::FailureDomain;
+use crate::language::design::{Ceph, Storage, StoragePart, Suggest as _};
+use crate::language::schema::enums::Word as _;
+use crate::plan::topology::storage::{domains, rack_spans_zones};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, control_plane};
-use crate::schema::enums::Word as _;
-use crate::topology::storage::{domains, rack_spans_zones};
+use crate::support::base::Span;
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1202",

@@ -1,11 +1,11 @@
-use crate::base::compact::Order as _;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::drivers::Transport;
-use crate::design::{
+use crate::language::design::drivers::Transport;
+use crate::language::design::{
     Cluster, DiskInterface, GpuVendor, HostId, Os, Pool, Storage, StorageId, StorageKind,
     StorageWord, Suggest as _, Workload,
 };
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
+use crate::support::base::compact::Order as _;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1208",
@@ -84,7 +84,7 @@ fn obstacle(cx: &Context, storage: &Storage, pool: &Pool) -> Option<String> {
         return Some(format!("the `{}` GPUs of pool `{}` do not support it", gpu.name, pool.name));
     }
     // Source: `IsOpenKernelModulesRequired` in github.com/NVIDIA/gpu-operator.
-    let is_closed = |gpu: &&&crate::design::Gpu| !gpu.has_open_modules();
+    let is_closed = |gpu: &&&crate::language::design::Gpu| !gpu.has_open_modules();
     if let Some(gpu) = models.iter().find(is_closed).filter(|_| !cx.design.cluster.host_gpu_driver)
     {
         return Some(format!("the `{}` GPUs cannot use the open kernel modules", gpu.name));

@@ -1,7 +1,7 @@
-use crate::base::quantity::to_f64;
-use crate::base::{Diagnostic, Quantity, Severity};
-use crate::design::{Checkpoint, Suggest as _, Workload};
+use crate::language::design::{Checkpoint, Suggest as _, Workload};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
+use crate::support::base::quantity::to_f64;
+use crate::support::base::{Diagnostic, Quantity, Severity};
 
 use super::{checkpoints, gbs};
 

@@ -1,9 +1,11 @@
 use std::collections::BTreeSet;
 
-use crate::base::{Report, Severity};
-use crate::design::{Capability, Distribution, Longhorn, Storage, StorageId, StorageWord};
+use crate::language::design::{
+    Capability, Distribution, Longhorn, Storage, StorageId, StorageWord,
+};
 use crate::rules::{Case, report_first};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1219",

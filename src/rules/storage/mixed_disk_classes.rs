@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::disks::{DiskClass, Disks};
-use crate::design::{HostGroup, Storage};
+use crate::language::design::disks::{DiskClass, Disks};
+use crate::language::design::{HostGroup, Storage};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1227",

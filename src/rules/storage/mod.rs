@@ -34,8 +34,8 @@ pub(super) mod unwritable_volume;
 pub(super) mod volume_size;
 
 use super::{Context, Rule};
-use crate::base::{Dimension, Quantity, Rational, Span};
-use crate::design::{Access, Checkpoint, Storage, StoragePart, Volume, Workload};
+use crate::language::design::{Access, Checkpoint, Storage, StoragePart, Volume, Workload};
+use crate::support::base::{Dimension, Quantity, Rational, Span};
 
 /// The storage rules, sorted by code.
 pub static RULES: &[&Rule] = &[
@@ -107,14 +107,14 @@ fn kind_of(storage: &Storage) -> String {
 
 fn gbs(value: Rational) -> Quantity {
     Quantity {
-        unit: crate::base::quantity::find_unit("GB/s"),
+        unit: crate::support::base::quantity::find_unit("GB/s"),
         ..Quantity::new(value, Dimension::Rate)
     }
 }
 
 fn seconds(value: Rational) -> Quantity {
     Quantity {
-        unit: crate::base::quantity::find_unit("s"),
+        unit: crate::support::base::quantity::find_unit("s"),
         ..Quantity::new(value.ceil(), Dimension::Time)
     }
 }
@@ -122,7 +122,7 @@ fn seconds(value: Rational) -> Quantity {
 fn decimal_bytes(value: Rational) -> Quantity {
     let unit = if value >= Rational::from_integer(1_000_000_000_000) { "TB" } else { "GB" };
     Quantity {
-        unit: crate::base::quantity::find_unit(unit),
+        unit: crate::support::base::quantity::find_unit(unit),
         ..Quantity::new(value, Dimension::Bytes)
     }
 }

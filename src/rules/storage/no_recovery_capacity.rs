@@ -1,7 +1,7 @@
-use crate::base::quantity::total;
-use crate::base::{Diagnostic, Rational, Severity};
-use crate::design::{Storage, StorageId, StoragePart};
-use crate::topology::storage::{domains, restorable, without_largest};
+use crate::language::design::{Storage, StorageId, StoragePart};
+use crate::plan::topology::storage::{domains, restorable, without_largest};
+use crate::support::base::quantity::total;
+use crate::support::base::{Diagnostic, Rational, Severity};
 
 use super::{decimal_bytes, redundancy_span};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};

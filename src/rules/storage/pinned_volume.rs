@@ -1,9 +1,9 @@
 use super::{is_single_node, mounted};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Design, Pool, Storage, Suggest as _, Volume, Workload};
-use crate::manifests::kinds;
+use crate::k8s::manifests::kinds;
+use crate::language::design::{Design, Pool, Storage, Suggest as _, Volume, Workload};
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1209",

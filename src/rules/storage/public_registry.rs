@@ -1,8 +1,8 @@
-use crate::base::names::grouped;
-use crate::base::{Diagnostic, Severity};
-use crate::design::Suggest as _;
+use crate::language::design::Suggest as _;
 use crate::rules::programs::Program;
 use crate::rules::{Calculation, Check::Computed, Context, Rule};
+use crate::support::base::names::grouped;
+use crate::support::base::{Diagnostic, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1216",

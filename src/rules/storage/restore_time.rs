@@ -1,9 +1,9 @@
 use super::{checkpoints, gbs, seconds, storage_of};
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Quantity, Rational, Severity};
-use crate::design::{Checkpoint, Storage, Suggest as _, Workload};
+use crate::language::design::{Checkpoint, Storage, Suggest as _, Workload};
+use crate::plan::topology::graph::Limit;
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
-use crate::topology::graph::Limit;
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Quantity, Rational, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1211",

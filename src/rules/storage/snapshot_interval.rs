@@ -1,7 +1,7 @@
-use crate::base::{Report, Severity};
-use crate::design::Suggest as _;
-use crate::design::schedule::Schedule;
+use crate::language::design::Suggest as _;
+use crate::language::design::schedule::Schedule;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1231",

@@ -1,10 +1,10 @@
 use super::{checkpoints, storage_of};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Storage, StorageKind, Suggest as _, Workload};
-use crate::manifests::Object;
-use crate::manifests::kinds;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::language::design::{Storage, StorageKind, Suggest as _, Workload};
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1206",

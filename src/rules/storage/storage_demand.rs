@@ -1,10 +1,12 @@
 use num_traits::Zero as _;
 
-use crate::base::quantity::{to_f64, total};
-use crate::base::{Diagnostic, Quantity, Rational, Severity, Span};
-use crate::design::{Checkpoint, Design, Holds, Pool, Storage, StorageId, Volume, Workload};
-use crate::topology::graph::Limit;
-use crate::topology::storage::planned_figures;
+use crate::language::design::{
+    Checkpoint, Design, Holds, Pool, Storage, StorageId, Volume, Workload,
+};
+use crate::plan::topology::graph::Limit;
+use crate::plan::topology::storage::planned_figures;
+use crate::support::base::quantity::{to_f64, total};
+use crate::support::base::{Diagnostic, Quantity, Rational, Severity, Span};
 
 use super::{checkpoints, gbs};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Need, Rule};

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Provisioner, Volume};
+use crate::language::design::{Provisioner, Volume};
 use crate::rules::manifests::volume_binding_conflict::is_outside_pool;
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1228",

@@ -1,8 +1,10 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{ControlPlane, DeviceKind, Host, HostId, Storage, Suggest as _, System};
-use crate::manifests::Object;
-use crate::manifests::kinds;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::language::design::{
+    ControlPlane, DeviceKind, Host, HostId, Storage, Suggest as _, System,
+};
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1205",
@@ -33,7 +35,7 @@ fn check(cx: &Context, report: &mut Report) {
 struct Disks<'a> {
     name: &'a str,
     hosts: &'a [HostId],
-    at: &'a crate::design::Origin,
+    at: &'a crate::language::design::Origin,
     field: &'static str,
 }
 

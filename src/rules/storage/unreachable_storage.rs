@@ -1,13 +1,13 @@
 use std::collections::BTreeMap;
 
-use crate::base::names::{count_of, some_of};
-use crate::base::{Diagnostic, Severity};
-use crate::design::drivers::Transport;
-use crate::design::{HostId, Pool, PoolRole, Storage, StorageId, Suggest as _, VolumeId};
-use crate::nodes::placement::restart::Owner;
+use crate::language::design::drivers::Transport;
+use crate::language::design::{HostId, Pool, PoolRole, Storage, StorageId, Suggest as _, VolumeId};
+use crate::plan::nodes::placement::restart::Owner;
+use crate::plan::simulate::failures::{Claims, Unreachable};
+use crate::plan::topology::graph::{Gap, Graph, Server};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
-use crate::simulate::failures::{Claims, Unreachable};
-use crate::topology::graph::{Gap, Graph, Server};
+use crate::support::base::names::{count_of, some_of};
+use crate::support::base::{Diagnostic, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1221",
@@ -176,7 +176,7 @@ fn check_unused(cx: &Context, graph: &Graph, server: &Server) -> Option<Diagnost
 /// RDMA seldom crosses a router, so an address outside every network is likely to be mistyped.
 fn check_routed_rdma(cx: &Context, graph: &Graph, server: &Server) -> Option<Diagnostic> {
     let storage = server.storage;
-    let address = crate::design::address_in(&storage.file_server()?.server)
+    let address = crate::language::design::address_in(&storage.file_server()?.server)
         .filter(|_| server.network.is_none())?;
     let fabric = client_pools(cx).find_map(|pool| {
         let approach = graph.approach(*pool.hosts.first()?, server).ok()?;

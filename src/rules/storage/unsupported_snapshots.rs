@@ -1,7 +1,7 @@
 use super::kind_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{PartKind, Storage, Volume};
+use crate::language::design::{PartKind, Storage, Volume};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1213",

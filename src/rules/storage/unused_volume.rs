@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
-use crate::base::{Report, Severity};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1229",

@@ -1,9 +1,9 @@
 use std::collections::BTreeMap;
 
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::drivers::NewVolume;
-use crate::design::{Defaults, Design, Suggest as _, Workload};
+use crate::language::design::drivers::NewVolume;
+use crate::language::design::{Defaults, Design, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1224",

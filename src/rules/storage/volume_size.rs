@@ -1,11 +1,11 @@
 use super::decimal_bytes;
-use crate::base::quantity::{decimal, to_f64, total};
-use crate::base::{Diagnostic, Quantity, Rational, Report, Severity};
-use crate::design::{Storage, StorageId, StorageWord, Volume};
-use crate::rules::{Check::Plain, Context, Need, OnManifests::*, Rule};
-use crate::topology::storage::{
+use crate::language::design::{Storage, StorageId, StorageWord, Volume};
+use crate::plan::topology::storage::{
     Figures, domains, figures, share_without_margin, usable_share, without_largest,
 };
+use crate::rules::{Check::Plain, Context, Need, OnManifests::*, Rule};
+use crate::support::base::quantity::{decimal, to_f64, total};
+use crate::support::base::{Diagnostic, Quantity, Rational, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1203",

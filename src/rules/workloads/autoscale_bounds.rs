@@ -1,13 +1,13 @@
-use crate::base::names::{count_of, grouped};
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Autoscale, Pool, Workload};
-use crate::manifests::kinds;
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, Pods};
-use crate::nodes::PodShape;
-use crate::nodes::queues::ledger::Ledger;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::{Autoscale, Pool, Workload};
+use crate::plan::nodes::PodShape;
+use crate::plan::nodes::queues::ledger::Ledger;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::support::base::names::{count_of, grouped};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1013",

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Distribution, Existing, GpuVendor, Metric, Pool, Workload};
-use crate::manifests::{Object, kinds};
+use crate::k8s::manifests::{Object, kinds};
+use crate::language::design::{Distribution, Existing, GpuVendor, Metric, Pool, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1031",

@@ -1,15 +1,15 @@
 mod needs;
 
-use crate::base::Span;
-use crate::base::image::ImageRef;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::model_fit::gib;
-use crate::design::{Engine, Metric, TrainingForm};
-use crate::manifests::kinds;
+use crate::k8s::manifests::kinds;
+use crate::language::design::model_fit::gib;
+use crate::language::design::{Engine, Metric, TrainingForm};
 use crate::rules::checks::named_checks;
 use crate::rules::programs::Program;
 use crate::rules::report_all;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::Span;
+use crate::support::base::image::ImageRef;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1025",

@@ -1,5 +1,5 @@
-use crate::base::{Report, Severity};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1030",

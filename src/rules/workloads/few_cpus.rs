@@ -1,7 +1,7 @@
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Workload, WorkloadWord};
+use crate::language::design::{Workload, WorkloadWord};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1028",

@@ -1,12 +1,12 @@
 use std::collections::BTreeMap;
 
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Id, Report, Severity, Span};
-use crate::design::{Level, Pool, Workload};
-use crate::nodes::levels;
-use crate::nodes::queues::requests::Request;
+use crate::language::design::{Level, Pool, Workload};
+use crate::plan::nodes::levels;
+use crate::plan::nodes::queues::requests::Request;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule, report_all};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Id, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1003",

@@ -1,18 +1,18 @@
 use std::collections::BTreeSet;
 
-use crate::base::names::{count_of, grouped};
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Controller, Scheduler, WorkloadKind, WorkloadWord};
-use crate::manifests::Object;
-use crate::manifests::kinds;
-use crate::nodes::queues::Share;
-use crate::nodes::queues::ledger::{Ledger, Shortfall, format_thousandths};
-use crate::nodes::queues::quotas::Quota;
-use crate::nodes::queues::requests::Request;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
+use crate::language::design::{Controller, Scheduler, WorkloadKind, WorkloadWord};
+use crate::plan::nodes::queues::Share;
+use crate::plan::nodes::queues::ledger::{Ledger, Shortfall, format_thousandths};
+use crate::plan::nodes::queues::quotas::Quota;
+use crate::plan::nodes::queues::requests::Request;
 use crate::rules::manifest_query::{ManifestPods, has_stages};
 use crate::rules::programs::{gpus, is_gpu};
 use crate::rules::queues::guaranteed_gpus;
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::names::{count_of, grouped};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1005",

@@ -1,8 +1,8 @@
-use crate::base::names::{count_of, grouped};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{MOST_JOBS, Pool, Workload};
-use crate::nodes::queues::requests::Request;
+use crate::language::design::{MOST_JOBS, Pool, Workload};
+use crate::plan::nodes::queues::requests::Request;
 use crate::rules::{Check::Plain, Context, Rule, at_most, queues, report_all};
+use crate::support::base::names::{count_of, grouped};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1002",

@@ -1,11 +1,11 @@
 use super::room::{Room, role_prefix};
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Quantity, Report, Severity, Span};
-use crate::design::HostId;
-use crate::design::WorkloadKind;
-use crate::design::{Host, Pool, Suggest as _, Workload};
-use crate::nodes::{PodShape, Resources, format_amount};
+use crate::language::design::HostId;
+use crate::language::design::WorkloadKind;
+use crate::language::design::{Host, Pool, Suggest as _, Workload};
+use crate::plan::nodes::{PodShape, Resources, format_amount};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Quantity, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1004",

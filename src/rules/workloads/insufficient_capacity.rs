@@ -1,12 +1,12 @@
 use std::collections::BTreeSet;
 
 use super::{gang_exceeds_topology_domain, gang_queue, gang_size, unplaced};
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::nodes::queues::Obstacle;
-use crate::nodes::queues::requests::Request;
+use crate::plan::nodes::queues::Obstacle;
+use crate::plan::nodes::queues::requests::Request;
 use crate::rules::manifest_query::{ManifestPods, has_stages};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1012",

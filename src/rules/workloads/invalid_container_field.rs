@@ -1,8 +1,8 @@
-use crate::base::names::Grammar;
-use crate::base::{Report, Severity};
-use crate::design::{Inference, PodSecurity, Workload, WorkloadWord};
+use crate::language::design::{Inference, PodSecurity, Workload, WorkloadWord};
 use crate::rules::{Case, report_first};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::names::Grammar;
+use crate::support::base::{Report, Severity};
 use std::collections::BTreeSet;
 
 pub static RULE: Rule = Rule {

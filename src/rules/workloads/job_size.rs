@@ -1,9 +1,9 @@
-use crate::base::names::grouped;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Controller, Workload, WorkloadKind};
-use crate::manifests::Object;
-use crate::manifests::yaml::Node;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::yaml::Node;
+use crate::language::design::{Controller, Workload, WorkloadKind};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::names::grouped;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1015",

@@ -1,6 +1,6 @@
-use crate::base::redact::is_credential;
-use crate::base::{Report, Severity};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::redact::is_credential;
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1026",
@@ -26,7 +26,7 @@ fn looks_random(value: &str) -> bool {
 pub(in crate::rules) fn values(cx: &Context) -> Vec<String> {
     let variables = cx.programs().flat_map(|program| program.env);
     let variables = variables.filter(|(name, value, _)| is_credential(name, value));
-    let secrets = cx.objects().filter(|object| object.is(crate::manifests::kinds::SECRET));
+    let secrets = cx.objects().filter(|object| object.is(crate::k8s::manifests::kinds::SECRET));
     let maps = secrets.flat_map(|secret| ["data", "stringData"].map(|key| secret.root.get(key)));
     let values = maps.flatten().flat_map(|map| map.pairs()).filter_map(|(_, value)| value.text());
     // Masking replaces every occurrence, so a short value would also hide unrelated text.

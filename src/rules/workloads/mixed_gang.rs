@@ -1,7 +1,7 @@
-use crate::base::names::list_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Pool, Workload, gpu_choice};
+use crate::language::design::{Pool, Workload, gpu_choice};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
+use crate::support::base::names::list_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1001",

@@ -39,13 +39,13 @@ use std::collections::BTreeSet;
 use super::manifest_query::{ManifestPods, has_stages};
 use super::programs::is_gpu;
 use super::{Context, Rule};
-use crate::base::Diagnostic;
-use crate::base::names::count_of;
-use crate::design::{Pool, Workload, WorkloadWord};
-use crate::nodes::PodShape;
-use crate::nodes::placement::Proof;
-use crate::nodes::placement::addons::DAEMON_SET;
-use crate::nodes::queues::requests::Request;
+use crate::language::design::{Pool, Workload, WorkloadWord};
+use crate::plan::nodes::PodShape;
+use crate::plan::nodes::placement::Proof;
+use crate::plan::nodes::placement::addons::DAEMON_SET;
+use crate::plan::nodes::queues::requests::Request;
+use crate::support::base::Diagnostic;
+use crate::support::base::names::count_of;
 
 /// The workload rules, sorted by code.
 pub static RULES: &[&Rule] = &[

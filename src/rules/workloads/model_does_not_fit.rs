@@ -1,18 +1,18 @@
 use std::collections::BTreeMap;
 
 use super::server_options::{self, option};
-use crate::base::Span;
-use crate::base::compact::IntoMap as _;
-use crate::base::{Diagnostic, Severity};
-use crate::design::devices::{Gpus, PodMemory};
-use crate::design::model_fit::{
+use crate::language::design::devices::{Gpus, PodMemory};
+use crate::language::design::model_fit::{
     Serving, VLLM_UTILIZATION, Verdict, gib, missing_capability, visible_memory,
 };
-use crate::design::server_options::{apply, may_shrink_weights};
-use crate::design::{DataType, Engine, Gpu, LanguageModel};
+use crate::language::design::server_options::{apply, may_shrink_weights};
+use crate::language::design::{DataType, Engine, Gpu, LanguageModel};
 use crate::rules::Calculation;
 use crate::rules::programs::Program;
 use crate::rules::{Check, Context, Rule};
+use crate::support::base::Span;
+use crate::support::base::compact::IntoMap as _;
+use crate::support::base::{Diagnostic, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1023",
@@ -349,7 +349,7 @@ impl Server<'_> {
             .map(|size| {
                 format!(
                     "use {} with tensor parallelism {} and pipeline parallelism {}",
-                    crate::base::names::count_of(
+                    crate::support::base::names::count_of(
                         (size.tensor * size.pipeline) as usize,
                         "whole GPU"
                     ),
@@ -435,7 +435,7 @@ impl Server<'_> {
                     .all(|volume| volume.get("emptyDir").is_some()) =>
             {
                 (
-                    crate::base::k8s_quantity::quantity(
+                    crate::support::base::k8s_quantity::quantity(
                         pods.node.str("spec.containers.0.resources.limits.ephemeral-storage"),
                     )? / 1000,
                     "its ephemeral storage",

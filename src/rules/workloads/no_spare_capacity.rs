@@ -1,11 +1,11 @@
 use std::collections::BTreeMap;
 
-use crate::base::{Diagnostic, Id, Severity};
-use crate::design::{Pool, PoolId, Workload};
-use crate::nodes::PodShape;
+use crate::language::design::{Pool, PoolId, Workload};
+use crate::plan::nodes::PodShape;
+use crate::plan::topology::graph::{Island, most_common};
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Calculation, Check::Explained, Context, Rule};
-use crate::topology::graph::{Island, most_common};
+use crate::support::base::{Diagnostic, Id, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1018",
@@ -77,7 +77,7 @@ fn loss_step((kind, name, hosts): &Loss, gang: &PodShape) -> String {
         if left >= gang.gang { "the job restarts on them" } else { "the job waits for the repair" };
     format!(
         "if {kind} `{name}` fails: with {} left, {verdict}",
-        crate::base::names::count_of(left, "host")
+        crate::support::base::names::count_of(left, "host")
     )
 }
 

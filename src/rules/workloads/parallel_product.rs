@@ -1,7 +1,7 @@
-use crate::base::names::{count_of, grouped};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Edit, Parallel, Suggest as _, Workload};
+use crate::language::design::{Edit, Parallel, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::names::{count_of, grouped};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1006",

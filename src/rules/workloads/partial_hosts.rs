@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Pool, Workload};
+use crate::language::design::{Pool, Workload};
+use crate::plan::simulate::collectives::rail_only;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
-use crate::simulate::collectives::rail_only;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1014",

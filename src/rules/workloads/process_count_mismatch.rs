@@ -1,10 +1,10 @@
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::manifests::Object;
-use crate::manifests::kinds;
+use crate::k8s::manifests::Object;
+use crate::k8s::manifests::kinds;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::programs::{Command, Program, gpus};
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, report_all};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1020",
@@ -49,7 +49,7 @@ fn check(cx: &Context, report: &mut Report) {
     report.extend(cx.of_kind(&[kinds::MPI_JOB]).filter_map(check_mpi_slots));
 }
 
-fn check_mig(workload: &crate::design::Workload) -> Option<Diagnostic> {
+fn check_mig(workload: &crate::language::design::Workload) -> Option<Diagnostic> {
     let (_, count) =
         workload.slice.as_ref().filter(|(_, count)| *count > 1 && workload.is_training())?;
     let message = format!(

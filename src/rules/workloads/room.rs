@@ -1,8 +1,8 @@
 //! The largest requests that a pod can have on a node beside the node's DaemonSets.
 
-use crate::design::{Edit, HostId, Workload};
-use crate::nodes::PodShape;
-use crate::nodes::placement::addons::DAEMON_SET;
+use crate::language::design::{Edit, HostId, Workload};
+use crate::plan::nodes::PodShape;
+use crate::plan::nodes::placement::addons::DAEMON_SET;
 use crate::rules::Context;
 
 pub(in crate::rules) struct Room {

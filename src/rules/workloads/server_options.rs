@@ -1,6 +1,6 @@
 //! Finds the model and the options in the command of a vLLM or SGLang container.
 
-use crate::design::{Design, LanguageModel};
+use crate::language::design::{Design, LanguageModel};
 use crate::rules::programs::Program;
 
 /// Errors are the reason why the server is not checked.

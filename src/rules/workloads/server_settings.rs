@@ -1,10 +1,10 @@
 use super::server_options::{self, option};
-use crate::base::names::nearest;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::engines::Layout;
-use crate::design::{Engine, LanguageModel, ModelHub, Route, Workload};
+use crate::language::design::engines::Layout;
+use crate::language::design::{Engine, LanguageModel, ModelHub, Route, Workload};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule};
+use crate::support::base::names::nearest;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1029",

@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::manifests::kinds;
+use crate::k8s::manifests::kinds;
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1021",
@@ -37,7 +37,7 @@ fn check(cx: &Context, report: &mut Report) {
                 .filter(|program| program.namespace == namespace)
                 .filter(|program| {
                     program.pods.is_some()
-                        || !cx.design.lock.has(crate::design::Defaults::NO_SERVICE_LINKS)
+                        || !cx.design.lock.has(crate::language::design::Defaults::NO_SERVICE_LINKS)
                 })
                 .find_map(|program| check_program(&program, name, at)),
         );

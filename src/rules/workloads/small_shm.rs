@@ -1,8 +1,8 @@
-use crate::base::{Diagnostic, Quantity, Report, Severity, Span};
-use crate::design::devices::Gpus;
-use crate::design::{Pool, Workload};
-use crate::nodes::resources::size_at;
+use crate::language::design::devices::Gpus;
+use crate::language::design::{Pool, Workload};
+use crate::plan::nodes::resources::size_at;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
+use crate::support::base::{Diagnostic, Quantity, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1019",

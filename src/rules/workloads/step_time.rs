@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Severity};
-use crate::design::{Pool, Workload};
+use crate::language::design::{Pool, Workload};
+use crate::plan::simulate::training::{Step, seconds};
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
-use crate::simulate::training::{Step, seconds};
+use crate::support::base::{Diagnostic, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1017",

@@ -1,11 +1,11 @@
 use super::room::Room;
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Quantity, Severity};
-use crate::design::{Pool, Workload};
-use crate::nodes::resources::size_at;
-use crate::nodes::{PodShape, Resources, format_amount};
+use crate::language::design::{Pool, Workload};
+use crate::plan::nodes::resources::size_at;
+use crate::plan::nodes::{PodShape, Resources, format_amount};
 use crate::rules::programs::is_gpu;
 use crate::rules::{Calculation, Check::Explained, Context, OnManifests::*, Rule};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Quantity, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1011",

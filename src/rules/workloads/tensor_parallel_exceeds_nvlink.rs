@@ -1,10 +1,10 @@
 use super::process_count_mismatch::TENSOR;
-use crate::base::names::count_of;
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::{Parallel, Suggest as _, System, Workload};
+use crate::language::design::{Parallel, Suggest as _, System, Workload};
+use crate::plan::simulate::ranks::{Job, Medium, Ranks};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule};
-use crate::simulate::ranks::{Job, Medium, Ranks};
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
     code: "AIC1008",

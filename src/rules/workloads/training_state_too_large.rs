@@ -1,10 +1,10 @@
 use super::model_does_not_fit::largest_gpu;
-use crate::base::Severity;
-use crate::design::model_fit::gib;
-use crate::design::{Model, Sharding, Workload};
+use crate::language::design::model_fit::gib;
+use crate::language::design::{Model, Sharding, Workload};
+use crate::plan::simulate::training::state;
 use crate::rules::Calculation;
 use crate::rules::{Check, Context, Coverage::*, Rule};
-use crate::simulate::training::state;
+use crate::support::base::Severity;
 
 pub static RULE: Rule = Rule {
     code: "AIC1024",

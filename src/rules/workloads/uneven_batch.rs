@@ -1,6 +1,6 @@
-use crate::base::{Report, Severity};
+use crate::plan::simulate::training::{Batch, Step};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
-use crate::simulate::training::{Batch, Step};
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1032",

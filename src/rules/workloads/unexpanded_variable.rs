@@ -1,7 +1,7 @@
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{TrainingForm, Workload};
+use crate::language::design::{TrainingForm, Workload};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1027",

@@ -1,9 +1,9 @@
 use super::{Unplaced, unplaced};
-use crate::base::names::count_of;
-use crate::base::{Report, Severity};
-use crate::nodes::placement::{Proof, Scarcity};
-use crate::nodes::resources::is_gpu;
+use crate::plan::nodes::placement::{Proof, Scarcity};
+use crate::plan::nodes::resources::is_gpu;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::names::count_of;
+use crate::support::base::{Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1010",

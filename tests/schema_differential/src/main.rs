@@ -1,4 +1,4 @@
-//! Holds the judge of Kubernetes objects in `src/openapi` against the crate `jsonschema`: on the
+//! Holds the judge of objects in `src/k8s/openapi` against the crate `jsonschema`: on the
 //! objects of the examples' bundles, and on each of them with one thing changed, thousands of
 //! times. What JSON Schema cannot say (formats, keys of lists, what every object has) is left out
 //! on both sides.
@@ -10,14 +10,16 @@ mod mutation;
 mod plain;
 
 #[allow(dead_code, unused_imports, reason = "the compiler uses the rest")]
-#[path = "../../../src/base"]
-mod base {
-    pub mod escape;
-    pub mod names;
+#[path = "../../../src/support"]
+mod support {
+    pub mod base {
+        pub mod escape;
+        pub mod names;
+    }
 }
 
 #[allow(dead_code, reason = "the compiler uses the rest")]
-#[path = "../../../src/openapi"]
+#[path = "../../../src/k8s/openapi"]
 mod schemas {
     pub mod definitions;
     pub mod fault;

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::RULE;
-use crate::base::names::{count_of, grouped};
-use crate::base::{Diagnostic, Report};
-use crate::design::{Existing, Ipam, Network, Pool, Rdma, Suggest as _, replan};
-use crate::lock::declared;
+use crate::language::design::{Existing, Ipam, Network, Pool, Rdma, Suggest as _, replan};
+use crate::plan::lock::declared;
+use crate::plan::topology::addresses::capacity;
+use crate::plan::topology::rails::blocks::Blocks;
+use crate::plan::topology::rails::{PodNetwork, User};
 use crate::rules::Context;
-use crate::topology::addresses::capacity;
-use crate::topology::rails::blocks::Blocks;
-use crate::topology::rails::{PodNetwork, User};
+use crate::support::base::names::{count_of, grouped};
+use crate::support::base::{Diagnostic, Report};
 
 pub(super) fn check(cx: &Context, report: &mut Report) {
     // The rails of a fabric usually have the same fault.

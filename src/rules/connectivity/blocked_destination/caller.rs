@@ -3,8 +3,10 @@
 use std::net::IpAddr;
 
 use super::mentions::{Mention, Target};
-use crate::design::{Route, Workload, WorkloadId};
-use crate::flows::{Entity, Flow, Flows, Peer, Reason, Server, gateway_addresses, matches_name};
+use crate::language::design::{Route, Workload, WorkloadId};
+use crate::plan::flows::{
+    Entity, Flow, Flows, Peer, Reason, Server, gateway_addresses, matches_name,
+};
 use crate::rules::Context;
 
 /// A destination that no flow includes.

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::base::Span;
-use crate::design::Origin;
+use crate::language::design::Origin;
+use crate::support::base::Span;
 
 /// The source text of new list entries, by field.
 #[derive(Default)]

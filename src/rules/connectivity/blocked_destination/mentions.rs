@@ -4,8 +4,8 @@ use std::net::IpAddr;
 
 use url::{Host, Url};
 
-use crate::base::Span;
-use crate::design::Workload;
+use crate::language::design::Workload;
+use crate::support::base::Span;
 
 /// A word that may name a server.
 pub(super) struct Mention {

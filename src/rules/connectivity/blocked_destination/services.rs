@@ -3,10 +3,10 @@
 use super::RULE;
 use super::caller::Caller;
 use super::mentions::{Mention, Target};
-use crate::base::Diagnostic;
-use crate::base::names::nearest;
-use crate::design::WorkloadWord;
-use crate::flows::Server;
+use crate::language::design::WorkloadWord;
+use crate::plan::flows::Server;
+use crate::support::base::Diagnostic;
+use crate::support::base::names::nearest;
 
 struct Mistake {
     written: String,

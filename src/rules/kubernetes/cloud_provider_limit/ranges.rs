@@ -5,10 +5,10 @@ use std::net::Ipv4Addr;
 use ipnet::IpNet;
 
 use super::{refused, warning};
-use crate::base::{Diagnostic, Report};
-use crate::design::{Cluster, Cni, Distribution, Pool, Suggest as _};
-use crate::nodes::clouds;
+use crate::language::design::{Cluster, Cni, Distribution, Pool, Suggest as _};
+use crate::plan::nodes::clouds;
 use crate::rules::Context;
+use crate::support::base::{Diagnostic, Report};
 
 pub(super) fn check(cx: &Context, provider: Distribution, report: &mut Report) {
     let cluster = &cx.design.cluster;

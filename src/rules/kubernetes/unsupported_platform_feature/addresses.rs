@@ -1,9 +1,11 @@
 //! Checks the limitations of IPAM plugins on rail networks.
 
 use super::RULE;
-use crate::base::{Diagnostic, Report};
-use crate::design::{Design, Distribution, FabricId, Ipam, Network, Pool, Rdma, Workload};
+use crate::language::design::{
+    Design, Distribution, FabricId, Ipam, Network, Pool, Rdma, Workload,
+};
 use crate::rules::{Context, report_all};
+use crate::support::base::{Diagnostic, Report};
 
 pub(super) fn check(cx: &Context, report: &mut Report) {
     let rails = cx.networks().map(|(_, network)| network).filter(|network| network.rail.is_some());

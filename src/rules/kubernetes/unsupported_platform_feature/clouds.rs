@@ -2,9 +2,11 @@
 //! for cloud-only settings on other distributions.
 
 use super::{RULE, unsupported};
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::{Allocation, Cluster, Distribution, Manager, MigStrategy, Pool, PoolGpu};
+use crate::language::design::{
+    Allocation, Cluster, Distribution, Manager, MigStrategy, Pool, PoolGpu,
+};
 use crate::rules::Context;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub(super) fn check(cx: &Context, report: &mut Report) {
     let cluster = &cx.design.cluster;
@@ -15,7 +17,7 @@ pub(super) fn check(cx: &Context, report: &mut Report) {
         report.push(only_gpu_pools(cluster));
     }
     if cluster.distribution == Distribution::Eks
-        && !cluster.has(crate::design::Existing::Kubernetes)
+        && !cluster.has(crate::language::design::Existing::Kubernetes)
     {
         report.extend(eks_limits(cx, cluster));
     }
@@ -56,7 +58,8 @@ fn only_gpu_pools(cluster: &Cluster) -> Diagnostic {
 
 fn check_pool(cluster: &Cluster, pool: &Pool) -> impl Iterator<Item = Diagnostic> {
     // These are limits of the node groups that the bundle creates.
-    let is_generated = !cluster.has(crate::design::Existing::Kubernetes) || pool.nodes.is_none();
+    let is_generated =
+        !cluster.has(crate::language::design::Existing::Kubernetes) || pool.nodes.is_none();
     let on_cloud =
         (cluster.distribution.is_cloud() && is_generated).then(|| check_cloud_pool(cluster, pool));
     let elsewhere = [check_rdma_mode(cluster, pool), group_without_cloud(cluster, pool)];

@@ -1,12 +1,12 @@
 //! Reports the devices whose agents cannot run on a distribution or on a pool's hardware.
 
 use super::RULE;
-use crate::base::names::list_of;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::design::devices::support::Obstacle;
-use crate::design::devices::{Division, Gpus, Ports};
-use crate::design::{Cluster, Distribution, Existing, Pool};
+use crate::language::design::devices::support::Obstacle;
+use crate::language::design::devices::{Division, Gpus, Ports};
+use crate::language::design::{Cluster, Distribution, Existing, Pool};
 use crate::rules::Context;
+use crate::support::base::names::list_of;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 pub(super) fn check(cx: &Context, report: &mut Report) {
     let cluster = &cx.design.cluster;

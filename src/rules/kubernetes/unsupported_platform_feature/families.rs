@@ -4,9 +4,9 @@
 use ipnet::IpNet;
 
 use super::RULE;
-use crate::base::{Diagnostic, Report, Span};
-use crate::design::{Cluster, Fabric, Network};
+use crate::language::design::{Cluster, Fabric, Network};
 use crate::rules::Context;
+use crate::support::base::{Diagnostic, Report, Span};
 
 pub(super) fn check(cx: &Context, report: &mut Report) {
     let pairs = cx.networks().map(|(_, network)| network).filter(|network| network.is_pairs());

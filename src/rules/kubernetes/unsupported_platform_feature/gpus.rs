@@ -1,9 +1,9 @@
 //! Checks vendor-specific GPU features.
 
 use super::RULE;
-use crate::base::{Diagnostic, Report};
-use crate::design::{Allocation, Existing, GpuVendor, Pool, PoolGpu};
+use crate::language::design::{Allocation, Existing, GpuVendor, Pool, PoolGpu};
 use crate::rules::Context;
+use crate::support::base::{Diagnostic, Report};
 
 pub(super) fn check(cx: &Context, report: &mut Report) {
     for (_, pool) in cx.pools() {

@@ -2,11 +2,11 @@
 //! through.
 
 use super::RULE;
-use crate::base::{Diagnostic, Report};
-use crate::design::{
+use crate::language::design::{
     Allocation, Architecture, Distribution, GpuVendor, Host, Iommu, Pool, PoolGpu, Runtime,
 };
 use crate::rules::Context;
+use crate::support::base::{Diagnostic, Report};
 
 pub(super) fn check(cx: &Context, report: &mut Report) {
     for (_, pool) in cx.pools().filter(|(_, pool)| pool.runtime != Runtime::Default) {

@@ -1,11 +1,11 @@
 //! Checks the backends of Gateway API routes.
 
 use super::{BACKEND_GROUP_MISMATCH, MISSING_REFERENCE_GRANT, NamedCheck, SHORT_ROUTE_TIMEOUT};
-use crate::base::{Diagnostic, Report, Severity, Span};
-use crate::design::Existing;
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, kinds};
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, kinds};
+use crate::language::design::Existing;
 use crate::rules::Context;
+use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub(super) fn check(cx: &Context, report: &mut Report) {
     for route in cx.of_kind(&[kinds::HTTP_ROUTE, kinds::GRPC_ROUTE]) {
@@ -71,7 +71,7 @@ fn timeout(cx: &Context, route: &Object, rule: &Node) -> Option<Diagnostic> {
     let services = rule.all("backendRefs.*").flat_map(|backend| targets(cx, route, backend));
     let pods: Vec<_> = services.flat_map(|service| cx.backends(service)).collect();
     let is_backend =
-        |other: &crate::manifests::Pods| pods.iter().any(|pods| std::ptr::eq(*pods, other));
+        |other: &crate::k8s::manifests::Pods| pods.iter().any(|pods| std::ptr::eq(*pods, other));
     let mut servers = cx.programs().filter(|program| program.pods.is_some_and(is_backend));
     (!rule.has("timeouts") && servers.any(|program| program.engine().is_some())).then(|| {
         let message = format!("{route} ends requests to a model server after 15 seconds");

@@ -1,10 +1,10 @@
 //! The modes that common CSI drivers refuse. The rule's page lists the sources.
 
 use super::UNSUPPORTED_VOLUME_MODE;
-use crate::base::{Diagnostic, Report, Severity};
-use crate::manifests::yaml::Node;
-use crate::manifests::{Object, kinds};
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, kinds};
 use crate::rules::Context;
+use crate::support::base::{Diagnostic, Report, Severity};
 
 /// The end of a driver's name, a mode that it refuses for file system volumes or `Block`, and the
 /// alternative.

@@ -1,11 +1,11 @@
 //! Cross-field validation that the API server performs but no schema describes. Source: the
 //! kube-apiserver responses recorded in `tests/data/verdicts.jsonl`.
 
-use crate::base::names::Grammar;
-use crate::manifests::kinds;
-use crate::manifests::selectors::matches;
-use crate::manifests::yaml::Node;
+use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::selectors::matches;
+use crate::k8s::manifests::yaml::Node;
 use crate::rules::constraints::{Constraint, PODS, exceeds, repeated};
+use crate::support::base::names::Grammar;
 
 const SETS: &[kinds::GroupKind] =
     &[kinds::DEPLOYMENT, kinds::STATEFUL_SET, kinds::DAEMON_SET, kinds::REPLICA_SET];

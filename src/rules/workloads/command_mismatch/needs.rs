@@ -1,10 +1,10 @@
 //! The time and the files that a program needs from its container.
 
 use super::{OFFLINE, READ_ONLY, SHUTDOWN};
-use crate::base::{Diagnostic, Report, Span};
-use crate::manifests::yaml::Node;
+use crate::k8s::manifests::yaml::Node;
 use crate::rules::programs::Program;
 use crate::rules::report_all;
+use crate::support::base::{Diagnostic, Report, Span};
 
 pub(super) fn check(program: &Program, at: Span, report: &mut Report) {
     report_all(report, [shutdown(program, at), offline(program, at), temporary(program)]);

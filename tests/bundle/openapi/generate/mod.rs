@@ -213,7 +213,8 @@ fn schema_table_matches_sources() {
         for (project, text) in &generated {
             std::fs::write(dir.join(project).with_extension("txt"), text).unwrap();
         }
-        std::fs::write(dir.join("../src/openapi/texts.rs"), include_module(&generated)).unwrap();
+        std::fs::write(dir.join("../src/k8s/openapi/texts.rs"), include_module(&generated))
+            .unwrap();
     }
     let here: Vec<String> = std::fs::read_dir(&dir)
         .unwrap()

@@ -1,0 +1,257 @@
+//! The one guard for what is deployed: it compares the previous bundle with the new plan.
+//!
+//! If a lock file was meant to prevent a difference, the build stops. Otherwise, it warns.
+
+use std::path::Path;
+
+use super::super::lock::Site;
+use crate::generate::bundle::saved::SavedBundle;
+use crate::generate::bundle::state::State;
+use crate::generate::{Compilation, bundle, lower};
+use crate::plan::lock::deployed::Differences;
+use crate::plan::lock::{Price, is_recorded, planned};
+use crate::support::base::Sources;
+use crate::support::base::bundle_path::{BundlePath, PLAN};
+use crate::support::base::escape::shell_word;
+use crate::support::base::names::{count_of, some_of};
+use crate::support::disk::Disk;
+
+const TABLES: [&str; 2] = ["network/cables.csv", "network/addresses.csv"];
+
+pub(super) struct Guard<'a> {
+    pub site: Site<'a>,
+    /// The directory of the previous bundle.
+    pub dir: &'a Path,
+    pub c: &'a Compilation,
+}
+
+/// The previous bundle. Its tables can have hundreds of megabytes, so unchanged ones are left out.
+struct Previous {
+    disk: Disk,
+    /// The files that a build has written.
+    written: Vec<String>,
+    has_same_tables: bool,
+}
+
+impl Previous {
+    fn is_left_out(&self, path: &str) -> bool {
+        self.has_same_tables && TABLES.contains(&path)
+    }
+}
+
+impl Sources for Previous {
+    fn read(&self, path: &str) -> Option<String> {
+        if self.is_left_out(path) { None } else { self.disk.read(path) }
+    }
+
+    fn fault(&self, path: &str) -> Option<String> {
+        let is_missing = self.written.iter().any(|own| own == path);
+        let fault = || {
+            self.disk
+                .fault(path)
+                .or_else(|| is_missing.then(|| format!("{path}: the file is missing")))
+        };
+        if self.is_left_out(path) { None } else { fault() }
+    }
+}
+
+impl Guard<'_> {
+    fn differences(&self, has_same_tables: bool) -> Result<Differences, String> {
+        let written = State::read(self.dir).files.into_keys().collect();
+        let previous = Previous { disk: Disk { root: self.dir.into() }, written, has_same_tables };
+        Differences::between(&previous, &self.c.design, &self.c.topology)
+            .map_err(|error| format!("{}/{error}", self.dir.display()))
+    }
+
+    /// Fails if the bundle was locked, and the lock file no longer keeps all that it deployed.
+    pub fn check(&self) -> Result<(), String> {
+        let (lock, disk) = (&self.c.design.lock, Disk { root: self.dir.into() });
+        let was_locked = State::read(self.dir).locked;
+        if lock.exists && self.site.has_overrides() {
+            return Ok(());
+        }
+        if !was_locked {
+            self.report_assumed_rails();
+            return Ok(());
+        }
+        // Writing refuses the bundle of another cluster.
+        if self.is_all_locked()
+            || bundle::owner(&disk).is_some_and(|name| name != self.c.design.cluster.name)
+        {
+            return Ok(());
+        }
+
+        let found =
+            self.differences(lower::network::is_cabled_as(self.c, &disk)).map_err(|error| {
+                format!(
+                    "the bundle was built with a lock file, but its assignments cannot be checked: \
+                {error}. Nothing was written. Restore the lock file from Git. If the cluster is \
+                not deployed, delete the bundle instead"
+                )
+            })?;
+        self.refusal(&found).map_or(Ok(()), Err)
+    }
+
+    /// Whether the lock file has every value of the plan, so that no difference is an accident.
+    fn is_all_locked(&self) -> bool {
+        let (lock, plan) = (&self.c.design.lock, planned(&self.c.design, &self.c.topology));
+        lock.exists
+            && is_recorded(lock, plan)
+            && plan.rails.networks.keys().all(|path| lock.rails.networks.contains_key(path))
+            && plan.rails.pools.keys().all(|name| lock.rails.pools.contains_key(name))
+    }
+
+    fn refusal(&self, found: &Differences) -> Option<String> {
+        let (lock, path) = (&self.c.design.lock, &self.site.path);
+        let dir = self.dir.to_string_lossy();
+        let dir = shell_word(&dir);
+
+        let mut effects = assignments(found);
+        if let Some(deployed) = found.generation.filter(|_| !lock.exists) {
+            effects.push(format!(
+                "the defaults change from {} to {}",
+                deployed as u8,
+                lock.generation() as u8
+            ));
+        }
+        if effects.is_empty() {
+            return None;
+        }
+        let effects = effects.join("; ");
+
+        if lock.predates_rails() && found.moves.is_empty() {
+            let from = Some(self.dir).filter(|dir| *dir != self.site.target.out);
+            return Some(format!(
+                "{path} is from a version that did not record the rails, and with this design \
+                {effects}. Nothing was written. Run `{}` to record them from {dir}, then plan the \
+                rollout and build again",
+                self.site.lock_command(from)
+            ));
+        }
+
+        let state = match found.moves.first() {
+            _ if !lock.exists => "is missing".into(),
+            Some(first) => format!("lacks entries for `{}`", first.path),
+            None => "lacks entries for the rails".into(),
+        };
+        Some(format!(
+            "{dir} was built with a lock file, but {path} {state}: {effects}. Nothing was written. \
+            Restore the lock file from Git, or run `{}`. If the cluster is not deployed, delete \
+            {dir} instead",
+            self.site.lock_command(Some(self.dir))
+        ))
+    }
+
+    fn report_assumed_rails(&self) {
+        let has_rails = !self.c.topology.rails.networks.is_empty();
+        if has_rails && self.c.design.lock.predates_rails() && !self.dir.join(PLAN).exists() {
+            eprintln!(
+                "not checked: {} does not record the rails, so they are derived from the design; \
+                if it has changed since the deployment, run `{}`",
+                self.site.path,
+                self.site.lock_command(Some(Path::new("DEPLOYED_BUNDLE")))
+            );
+        }
+    }
+
+    /// Warns of the differences, and saves the previous bundle if this version cannot build it
+    /// again. `replaced` has the files that are about to change.
+    pub fn before_replacing(&self, replaced: &[&str]) -> Result<(), String> {
+        let is_first = !self.dir.join(PLAN).exists() && State::read(self.dir).files.is_empty();
+        if replaced.is_empty() || is_first {
+            return Ok(());
+        }
+
+        // Comparing the cables of a large cluster takes as long as building it.
+        let has_same_tables = !TABLES.iter().any(|table| replaced.contains(table));
+        let mut generation = None;
+        if !has_same_tables
+            || replaced.contains(&PLAN)
+            || replaced.iter().any(|path| BundlePath(path).holds_objects())
+        {
+            match self.differences(has_same_tables) {
+                Ok(found) => {
+                    self.warn(&found);
+                    generation = found.generation.filter(|_| !self.c.design.lock.exists);
+                }
+                Err(error) => {
+                    eprintln!("warning: the previous assignments were not checked: {error}")
+                }
+            }
+        }
+
+        let Some(saved) = SavedBundle::open(self.dir) else { return Ok(()) };
+        let version = saved
+            .written_by
+            .as_deref()
+            .filter(|own| *own != env!("CARGO_PKG_VERSION") && replaced.contains(&"aic.map.json"));
+        if generation.is_none() && version.is_none() {
+            return Ok(());
+        }
+
+        let copy = bundle::state::save_bundle(self.dir, &saved.paths)
+            .map_err(|error| format!("cannot save the previous bundle: {error}"))?;
+        let name = copy.to_string_lossy();
+        match generation {
+            Some(deployed) => eprintln!(
+                "warning: this build changes the defaults from {} to {}, because the design has no \
+                lock file; the previous bundle is saved in {name}\n  help: if that cluster is \
+                deployed, run `{}`, and build again",
+                deployed as u8,
+                self.c.design.lock.generation() as u8,
+                self.site.lock_command(Some(&copy))
+            ),
+            None => eprintln!(
+                "note: the bundle of aic {} is saved in {name}; to plan the upgrade, run `aic \
+                rollout {} {}`",
+                version.unwrap_or_default(),
+                shell_word(&name),
+                shell_word(&self.dir.to_string_lossy())
+            ),
+        }
+        Ok(())
+    }
+
+    fn warn(&self, found: &Differences) {
+        let is_locked = self.c.design.lock.exists;
+        let mut lines = Vec::new();
+        if !found.renumbered.is_empty() {
+            let hosts = count_of(found.renumbered.len(), "host");
+            lines.push(format!(
+                "this build changes the address of {hosts}: {}",
+                some_of(&found.renumbered)
+            ));
+        }
+        if !assignments(found).is_empty() && self.site.common.shows_status() {
+            lines.push(format!(
+                "this plan differs from the previous bundle in {}: {}",
+                self.dir.display(),
+                assignments(found).join("; ")
+            ));
+        }
+        lines.iter().for_each(|line| eprintln!("warning: {line}"));
+
+        let remedy = match found.generation {
+            _ if lines.is_empty() => return,
+            _ if is_locked => {
+                "undo your edit of the design or the lock file, and run `aic build` again"
+            }
+            // The warning about the defaults has the command.
+            Some(_) => return,
+            None => "undo your edit, run `aic build` and `aic lock`, and make the edit again",
+        };
+        eprintln!("  help: if the cluster is installed, {remedy}");
+    }
+}
+
+/// The changed assignments of devices and rails, as clauses.
+fn assignments(found: &Differences) -> Vec<String> {
+    let mut clauses = Vec::new();
+    if !found.moves.is_empty() {
+        clauses.push(Price::of(&found.moves).to_string());
+    }
+    if !found.rails.is_empty() {
+        clauses.push(format!("{} change", some_of(&found.rails)));
+    }
+    clauses
+}

@@ -1,0 +1,368 @@
+//! `aic build`.
+
+mod guard;
+mod nics;
+mod summary;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, ValueEnum};
+use serde::Serialize;
+
+use super::check::{exit_code, report, report_failure, verdict};
+use super::options::check;
+use super::sides::load_bundle;
+use super::{CompileArgs, lock, print_json, print_line, print_with, progress};
+use crate::compare::report::text;
+use crate::compare::{Side, compare_for_report};
+use crate::generate::bundle::{Part, has_mode};
+use crate::generate::lower::Artifacts;
+use crate::generate::project::{self, Target};
+use crate::generate::{Compilation, bundle, lower};
+use crate::language::design::Design;
+use crate::rules::{levels::Levels, pipeline::Stage};
+use crate::support::disk;
+use guard::Guard;
+use summary::summary;
+
+#[derive(Args)]
+pub struct Arguments {
+    /// Entry file of the design [default: cluster.aic, or all sites in aic.toml]
+    file: Option<PathBuf>,
+    /// Output directory for the bundle.
+    #[arg(short, long, value_name = "DIR")]
+    out: Option<PathBuf>,
+    /// Print the design or plan as JSON instead of writing the bundle.
+    #[arg(long, value_enum)]
+    emit: Option<Emit>,
+    /// Check that the bundle is up to date without writing it. If it is not, show the differences
+    /// and fail.
+    #[arg(long, conflicts_with = "emit")]
+    check: bool,
+    /// Write only these directories and files of the bundle, such as
+    /// `kubernetes/workloads,kubernetes/scheduling`, and leave the rest unchanged.
+    #[arg(long, value_name = "PATHS", value_delimiter = ',', conflicts_with = "emit")]
+    only: Vec<String>,
+    /// Fail if the lock file needs an update, instead of updating it.
+    #[arg(long)]
+    locked: bool,
+
+    #[command(flatten)]
+    common: CompileArgs,
+}
+
+/// The design as versioned JSON.
+#[derive(Serialize)]
+struct Emitted<'a> {
+    format: u32,
+    #[serde(flatten)]
+    design: &'a Design,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Emit {
+    /// The evaluated design.
+    Design,
+    /// The contents of plan.json.
+    Plan,
+}
+
+/// Runs the command.
+pub fn run(arguments: &Arguments) -> Result<i32, String> {
+    let targets = project::targets(arguments.file.as_deref())?;
+    let multi_site = targets.len() > 1;
+    let checked = targets.into_iter().map(|target| check_target(target, multi_site, arguments));
+    let (compilations, bundles): (Vec<_>, Vec<_>) = checked.collect::<Result<_, _>>()?;
+    match arguments.emit {
+        Some(emit) => print(emit, &compilations, &arguments.common),
+        None => finish(compilations, bundles, arguments),
+    }
+}
+
+/// Writes the bundles or, with `--check`, compares them with the bundles on disk.
+fn finish(
+    mut compilations: Vec<(Target, Compilation)>,
+    bundles: Vec<Option<Artifacts>>,
+    arguments: &Arguments,
+) -> Result<i32, String> {
+    let common = &arguments.common;
+    let artifacts = lower_all(&mut compilations, bundles, arguments)?;
+    report(&compilations, common)?;
+    let code = exit_code(&compilations, common);
+    if code != 0 || artifacts.len() != compilations.len() {
+        print_failures(&compilations, common);
+        return Ok(code.max(1));
+    }
+    let mut stale = false;
+    for ((target, compilation), artifacts) in compilations.iter().zip(artifacts) {
+        let dir = output_dir(arguments, target, compilations.len() > 1);
+        let files = files_for(&dir, artifacts, compilation, arguments)?;
+        stale |= !(update_lock(target, compilation, arguments)?
+            && write_or_check(target, &dir, files, compilation, arguments)?);
+    }
+
+    // The process ends here, and freeing a large plan takes time.
+    std::mem::forget(compilations);
+    Ok(i32::from(stale))
+}
+
+/// Adds new entries to the lock file, if allowed. Returns whether the build can continue.
+fn update_lock(target: &Target, c: &Compilation, arguments: &Arguments) -> Result<bool, String> {
+    let site = lock::Site::new(target, &arguments.common)?;
+    if arguments.locked {
+        return site.is_current(c);
+    }
+    if !arguments.check {
+        site.update(c)?;
+    }
+    Ok(true)
+}
+
+/// Checks a design. Also returns the bundle if the check generated it.
+fn check_target(
+    target: Target,
+    multi_site: bool,
+    arguments: &Arguments,
+) -> Result<((Target, Compilation), Option<Artifacts>), String> {
+    let common = &arguments.common;
+    let previous = disk::Disk { root: output_dir(arguments, &target, multi_site) };
+    let is_writing = arguments.emit.is_none() && !arguments.check;
+    if is_writing {
+        nics::import_macs(&target, &previous.root, common)?;
+    }
+
+    let mut checked = check(&target.disk, &target, common)?;
+
+    let c = &mut checked.compilation;
+    if !c.has_errors() && arguments.emit.is_none() {
+        if !arguments.check {
+            Guard { site: lock::Site::new(&target, common)?, dir: &previous.root, c }.check()?;
+        }
+        if bundle::claims::retain(c, &previous) {
+            checked.bundle = None;
+        }
+        for volume in
+            c.design.volumes.iter().filter(|volume| {
+                !volume.namespaces.is_empty() && volume.at.set("namespaces").is_none()
+            })
+        {
+            eprintln!(
+                "note: no workload mounts volume `{}`, so its PVC is kept from the previous \
+                bundle; add `namespaces = {:?}` to the volume to record this in the design",
+                volume.name, volume.namespaces
+            );
+        }
+    }
+    Ok(((target, checked.compilation), checked.bundle))
+}
+
+/// Generates artifacts if all designs are valid, and validates them against the `--schemas` CRDs.
+fn lower_all(
+    compilations: &mut [(Target, Compilation)],
+    bundles: Vec<Option<Artifacts>>,
+    arguments: &Arguments,
+) -> Result<Vec<Artifacts>, String> {
+    let crds = arguments.common.schemas.as_deref().map(super::options::read_crds).transpose()?;
+    if exit_code(compilations, &arguments.common) != 0 {
+        return Ok(Vec::new());
+    }
+    let both = compilations.iter_mut().zip(bundles);
+    let artifacts = both.map(|((target, c), bundle)| {
+        artifacts_of(
+            c,
+            bundle,
+            crds.as_deref(),
+            &super::options::levels(target, &arguments.common)?,
+        )
+    });
+    artifacts.collect()
+}
+
+fn artifacts_of(
+    c: &mut Compilation,
+    bundle: Option<Artifacts>,
+    crds: Option<&[(String, String)]>,
+    levels: &Levels,
+) -> Result<Artifacts, String> {
+    let bundle = bundle.unwrap_or_else(|| lower::prepared(c));
+    let artifacts = lower::mirrored(c, bundle);
+    if let Some(crds) = crds {
+        c.report(Stage::Command, crate::generate::check::against_crds(&artifacts, crds)?, levels);
+    }
+    Ok(artifacts)
+}
+
+fn print_failures(compilations: &[(Target, Compilation)], common: &CompileArgs) {
+    if common.shows_status() {
+        for (target, compilation) in compilations {
+            eprintln!("{}: {}; no files were written", target.entry, verdict(compilation));
+        }
+    }
+}
+
+/// Renders the files that `--only` selects.
+fn files_for(
+    dir: &Path,
+    artifacts: Artifacts,
+    c: &Compilation,
+    arguments: &Arguments,
+) -> Result<bundle::Files, String> {
+    if arguments.common.timings {
+        print_size(&artifacts);
+    }
+    if !arguments.only.is_empty() && arguments.common.shows_status() {
+        print_missing_objects(&artifacts, &Part::new(&arguments.only));
+    }
+    let (all, old) = (bundle::render(artifacts, c), disk::Disk { root: dir.to_owned() });
+    Part::new(&arguments.only).of(all, &c.design.cluster.name, &old).map_err(super::path_error(dir))
+}
+
+/// Writes or checks a bundle. Returns whether the bundle on disk is now up to date.
+fn write_or_check(
+    target: &Target,
+    dir: &Path,
+    files: bundle::Files,
+    compilation: &Compilation,
+    arguments: &Arguments,
+) -> Result<bool, String> {
+    let part = Part::new(&arguments.only);
+    if arguments.check {
+        let stale = staleness(dir, files, &part, compilation)?;
+        print_line(&stale.clone().unwrap_or_else(|| format!("{} is up to date", dir.display())))?;
+        return Ok(stale.is_none());
+    }
+    let progress = progress::begin("writing the bundle");
+    let guard = Guard { site: lock::Site::new(target, &arguments.common)?, dir, c: compilation };
+    let before_replace = |replaced: &[&str]| guard.before_replacing(replaced);
+    let warn = |warning| eprintln!("warning: {warning}");
+    let written =
+        bundle::write::write_and_warn(dir, &files, &part, compilation, before_replace, warn)?;
+    drop(progress);
+    if arguments.common.shows_status() {
+        print_line(&summary(compilation, dir, written, files.len()))?;
+    }
+    Ok(true)
+}
+
+fn print_missing_objects(artifacts: &Artifacts, part: &Part) {
+    let all = artifacts.all_objects();
+    let (selected, others): (Vec<_>, Vec<_>) =
+        all.iter().partition(|object| part.has(&object.file));
+    let [objects, candidates] =
+        [&selected, &others].map(|list| Vec::from_iter(list.iter().map(|object| &*object.value)));
+
+    let mut needed: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for at in lower::references::needed(objects, &candidates) {
+        needed
+            .entry(&others[at].file)
+            .or_default()
+            .extend(others[at].id().map(|id| id.to_string()));
+    }
+    if needed.is_empty() {
+        return;
+    }
+
+    eprintln!(
+        "note: the selected files need these objects; add their files to `--only`, unless the \
+        cluster already has them"
+    );
+    for (path, names) in needed {
+        eprintln!("  {path}: {}", names.join(", "));
+    }
+}
+
+fn print_size(artifacts: &Artifacts) {
+    let (documents, files) = (artifacts.documents(), artifacts.files.len());
+    eprintln!("emitted {documents} documents in {files} files");
+}
+
+fn output_dir(arguments: &Arguments, target: &Target, multi_site: bool) -> PathBuf {
+    match &arguments.out {
+        Some(out) if multi_site => out.join(&target.site),
+        Some(out) => out.clone(),
+        None => target.out.clone(),
+    }
+}
+
+/// Describes how the bundle of a valid design differs from the one in its default directory.
+pub fn outdated_bundle(target: &Target, c: &mut Compilation) -> Result<Option<String>, String> {
+    bundle::claims::retain(c, &disk::Disk { root: target.out.clone() });
+    staleness(&target.out, bundle::render(lower::lower(c), c), &Part::default(), c)
+}
+
+/// Describes how the bundle on disk differs from `files`.
+fn staleness(
+    dir: &Path,
+    files: bundle::Files,
+    part: &Part,
+    compilation: &Compilation,
+) -> Result<Option<String>, String> {
+    let new = bundle::texts(files, compilation);
+    let old = load_bundle(dir).ok_or_else(|| {
+        format!("{} does not contain a bundle; run `aic build` to generate it", dir.display())
+    })?;
+    let mut old = old.side();
+    old.paths.retain(|path| part.has(path) || new.contains_key(path));
+    let non_executable = non_executable_scripts(dir, &old, &new);
+    let differ = count_differing(&old, &new, &non_executable);
+    if differ == 0 {
+        return Ok(None);
+    }
+    // A bundle that is too damaged to compare is also out of date.
+    let details =
+        compare_for_report(&old, &Side { paths: new.keys().cloned().collect(), texts: &new })
+            .map_or_else(|fault| fault, |comparison| text::text(&comparison, false));
+    let modes: String =
+        non_executable.iter().map(|path| format!("{path} is not executable\n")).collect();
+    Ok(Some(format!(
+        "{}: {differ} of {} files are out of date; run `aic build` to update them\n{modes}\
+        {details}",
+        dir.display(),
+        new.len(),
+    )))
+}
+
+fn non_executable_scripts<'a>(
+    dir: &Path,
+    old: &Side,
+    new: &'a BTreeMap<String, String>,
+) -> Vec<&'a String> {
+    let lacks_mode = |path: &&String| old.paths.contains(*path) && !has_mode(&dir.join(path));
+    new.keys().filter(lacks_mode).collect()
+}
+
+/// Counts added, removed and changed files. Scripts in `non_executable` count as changed.
+fn count_differing(
+    old: &Side,
+    new: &BTreeMap<String, String>,
+    non_executable: &[&String],
+) -> usize {
+    let removed = old.paths.iter().filter(|path| !new.contains_key(*path));
+    count_changed(old, new, non_executable) + removed.count()
+}
+
+fn count_changed(old: &Side, new: &BTreeMap<String, String>, non_executable: &[&String]) -> usize {
+    let is_changed = |path: &&String| {
+        non_executable.contains(path) || old.texts.read(path).as_ref() != new.get(*path)
+    };
+    new.keys().filter(is_changed).count()
+}
+
+/// Prints designs or plans as JSON.
+fn print(
+    emit: Emit,
+    compilations: &[(Target, Compilation)],
+    common: &CompileArgs,
+) -> Result<i32, String> {
+    if let Some(code) = report_failure(compilations, common)? {
+        return Ok(code);
+    }
+    for (_, compilation) in compilations {
+        match emit {
+            Emit::Design => print_json(&Emitted { format: 1, design: &compilation.design })?,
+            Emit::Plan => print_with(|out| lower::plan::write(compilation, out))?,
+        };
+    }
+    Ok(0)
+}

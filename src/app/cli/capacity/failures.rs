@@ -1,0 +1,278 @@
+//! The reports of `aic capacity --without` and `--failures`.
+
+use serde_json::{Value, json};
+
+use crate::language::design::{HostId, Volume, Workload};
+use crate::plan::simulate::failures::{Case, Dependencies, Effect, Fate, Outage};
+use crate::plan::topology::graph::{Device, Durability, Graph, Limit};
+use crate::plan::topology::racks::feed_stops;
+use crate::support::base::Rational;
+use crate::support::base::names::{count_of, grouped, list_of, some_of};
+use crate::support::base::quantity::{decimal, to_f64};
+
+/// The consequences of the devices that `--without` names.
+pub struct Report<'a> {
+    model: &'a Dependencies<'a>,
+    graph: Graph<'a>,
+    devices: &'a [Device],
+    pub outage: Outage,
+    effects: Vec<Effect>,
+}
+
+/// A path to a volume that has become slower.
+struct Slower<'a> {
+    workload: &'a Workload,
+    volume: &'a Volume,
+    before: Limit,
+    after: Limit,
+}
+
+impl<'a> Report<'a> {
+    pub fn new(model: &'a Dependencies<'a>, graph: Graph<'a>, devices: &'a [Device]) -> Self {
+        let outage = model.outage(&graph);
+        Self { effects: model.effects(&outage), model, graph, devices, outage }
+    }
+
+    /// The first outage, if there is one.
+    pub fn headline(&self) -> Option<String> {
+        let mut outages = self.effects.iter().filter(|effect| effect.is_outage);
+        let first = outages.next()?;
+        Some(match outages.count() {
+            0 => first.to_string(),
+            more => format!("{first}, with {}", count_of(more, "more outage")),
+        })
+    }
+
+    fn names(&self, hosts: &[HostId]) -> Vec<String> {
+        hosts.iter().map(|host| self.graph.design.hosts[*host].name.clone()).collect()
+    }
+
+    fn unchecked(&self) -> Vec<String> {
+        let design = self.graph.design;
+        let mut out = self.model.unchecked();
+        for device in self.devices {
+            let Device::Feed(rack, _) = *device else { continue };
+            let mut hosts = design.hosts.iter().filter(|host| host.rack == Some(rack));
+            let mut switches = self.graph.topology.switches.iter();
+            let is_unknown = hosts.any(|host| feed_stops(host, &design.racks[rack]).is_none())
+                || switches.any(|switch| switch.rack == Some(rack));
+            let text = format!("the power supplies in rack `{}`", design.racks[rack].name);
+            out.extend(
+                Some(text).filter(|text| {
+                    is_unknown && design.racks[rack].feeds > 1 && !out.contains(text)
+                }),
+            );
+        }
+        out
+    }
+
+    /// The fabrics that lose bandwidth, with the rates of `Graph::bandwidth` before and after.
+    fn bandwidth(&self) -> impl Iterator<Item = (&str, [u64; 2], [u64; 2])> {
+        let fabrics = self.graph.design.fabrics.with_ids();
+        let rates = fabrics.map(|(id, fabric)| {
+            (fabric.name.as_str(), self.model.graph.bandwidth(id), self.graph.bandwidth(id))
+        });
+        rates.filter(|(_, before, after)| before != after)
+    }
+
+    fn slower_paths(&self) -> Vec<Slower<'a>> {
+        let (design, mut out) = (self.graph.design, Vec::new());
+        for workload in &design.workloads {
+            let mounts = workload
+                .mounts
+                .iter()
+                .filter(|m| self.outage.claims[m.volume.index()].is_available);
+            for volume in mounts.map(|mount| &design.volumes[mount.volume]) {
+                let read = |graph: &Graph<'a>| graph.replica_path(workload, volume)?.read();
+                if let (Some(before), Some(after)) = (read(&self.model.graph), read(&self.graph))
+                    && after.rate < before.rate
+                {
+                    out.push(Slower { workload, volume, before, after });
+                }
+            }
+        }
+        out
+    }
+
+    pub fn lines(&self) -> Vec<String> {
+        let Graph { design, topology, lost, .. } = self.graph;
+        let switches = lost.switches.iter().map(|id| topology.switches[*id].name.clone());
+        let mut lines = vec!["\nafter the failure".to_owned()];
+        let mut row = |label: &str, names: Vec<String>| {
+            lines.extend((!names.is_empty()).then(|| format!("  {label:<18} {}", some_of(&names))));
+        };
+        row("failed hosts", self.names(&self.outage.failed));
+        row("failed switches", switches.collect());
+        row("disconnected", self.names(&self.outage.disconnected));
+        row("without RDMA", self.names(&self.outage.without_rdma));
+        for (storage, hosts) in design.storages.iter().zip(&self.outage.without_storage) {
+            row(&format!("without {}", storage.name), self.names(hosts));
+        }
+        for effect in self.effects.iter().filter(|effect| !effect.is_lost_path) {
+            row(if effect.is_outage { "outage" } else { "effect" }, vec![effect.to_string()]);
+        }
+        row("unaffected", self.unaffected());
+        for (name, before, after) in self.bandwidth() {
+            for (index, part) in ["at the host ports", "between switches"].iter().enumerate() {
+                let [before, after] = [before[index], after[index]].map(gigabits);
+                let text = format!("fabric `{name}` has {after} of {before} Gb/s {part}");
+                row("bandwidth", Vec::from_iter((before != after).then_some(text)));
+            }
+        }
+        for Slower { workload, volume, before, after } in self.slower_paths() {
+            let [old, new] = [before, after].map(|limit| decimal(limit.rate / 1_000_000_000, 2));
+            let (workload, volume, stage) = (&workload.name, &volume.name, after.stage);
+            let text = format!("`{workload}` reads `{volume}` at {new} of {old} GB/s ({stage})");
+            row("bandwidth", vec![text]);
+        }
+        row("not checked", self.unchecked());
+        lines
+    }
+
+    fn unaffected(&self) -> Vec<String> {
+        let etcd = self.outage.quorum.filter(|own| own.has_quorum && own.connected == own.members);
+        let claims = self.model.claims.all.iter().zip(&self.outage.claims);
+        let claims = claims.filter(|(_, state)| state.durability != Durability::NotChecked);
+        let claims = claims.map(|(claim, _)| claim.subject.clone());
+        let claims = claims.filter(|name| !self.effects.iter().any(|e| e.subject == *name));
+        etcd.map(|_| "etcd".to_owned()).into_iter().chain(claims).collect()
+    }
+
+    pub fn json(&self) -> Value {
+        let (design, outage) = (self.graph.design, &self.outage);
+        let claims = self.model.claims.all.iter().zip(&outage.claims);
+        let volumes = claims.map(|(claim, state)| {
+            let storage = &design.storages[claim.storage].name;
+            json!({ "name": claim.name, "storage": storage, "available": state.is_available,
+                "durability": state.durability })
+        });
+        let storages = design.storages.iter().zip(&outage.without_storage).map(|(storage, hosts)| {
+            json!({ "name": storage.name, "unreachable_from": self.names(hosts) })
+        });
+        let gateways = design.gateways.iter().zip(&outage.gateways);
+        let gateways = gateways.map(|(own, is_up)| json!({ "name": own.name, "available": is_up }));
+        let pods = outage.fates.iter().map(|(user, fate)| {
+            let (user, reason) = (&self.model.claims.users[*user], self.model.describe(*fate));
+            let result = match fate {
+                Fate::Restarts => "restarts",
+                Fate::Waits => "waits",
+                Fate::Shrinks { .. } => "shrinks",
+                Fate::Stops(_) => "stops",
+            };
+            json!({ "kind": user.kind, "name": user.name, "result": result, "reason": reason })
+        });
+        let bandwidth = self.bandwidth().map(|(fabric, before, after)| {
+            let pair = |index: usize| json!({ "before": before[index], "after": after[index] });
+            json!({ "fabric": fabric, "host_ports_mbps": pair(0), "switch_links_mbps": pair(1) })
+        });
+        let paths = self.slower_paths().into_iter().map(|path| {
+            let rates =
+                json!({ "before": to_f64(path.before.rate), "after": to_f64(path.after.rate) });
+            json!({ "workload": path.workload.name, "volume": path.volume.name,
+                "read_bytes_per_s": rates, "limit": path.after.stage })
+        });
+        let switches = self.graph.lost.switches.iter();
+        let switches = switches.map(|id| self.graph.topology.switches[*id].name.as_str());
+        json!({
+            "failed_hosts": self.names(&outage.failed),
+            "failed_switches": Value::from_iter(switches),
+            "disconnected_hosts": self.names(&outage.disconnected),
+            "hosts_without_rdma": self.names(&outage.without_rdma),
+            "control_plane": outage.quorum, "storage": Value::from_iter(storages),
+            "volumes": Value::from_iter(volumes), "gateways": Value::from_iter(gateways),
+            "pods": Value::from_iter(pods), "bandwidth": Value::from_iter(bandwidth),
+            "paths": Value::from_iter(paths), "effects": self.effects,
+            "not_checked": self.unchecked(),
+        })
+    }
+}
+
+fn gigabits(megabits: u64) -> String {
+    match megabits % 1000 {
+        0 => grouped((megabits / 1000).into()),
+        _ => decimal(Rational::new(megabits.into(), 1000), 3),
+    }
+}
+
+/// The result of every single failure.
+pub struct Survey<'a> {
+    model: &'a Dependencies<'a>,
+    cases: Vec<Case>,
+    /// The paths that are missing although nothing has failed.
+    broken: &'a [String],
+    unchecked: Vec<String>,
+}
+
+impl<'a> Survey<'a> {
+    pub fn new(model: &'a Dependencies<'a>, broken: &'a [String], is_placed: bool) -> Self {
+        let mut unchecked = model.unchecked();
+        unchecked.extend(model.unplaced().map(str::to_owned));
+        unchecked.extend((!is_placed).then(|| "the pods that `aic capacity` cannot place".into()));
+        Self { model, cases: model.survey(), broken, unchecked }
+    }
+
+    fn count(&self, only_single_points: bool) -> usize {
+        let cases = self.cases.iter().filter(|case| !only_single_points || case.is_single_point());
+        cases.map(|case| case.devices.len()).sum()
+    }
+
+    pub fn passes(&self) -> bool {
+        self.count(true) == 0 && self.broken.is_empty()
+    }
+
+    fn verdict(&self) -> String {
+        let all = count_of(self.count(false), "device");
+        match (self.broken.first(), self.count(true)) {
+            (Some(first), _) => format!("even without a failure, {first}"),
+            (_, 0) if self.unchecked.is_empty() => {
+                format!("no single point of failure among {all}")
+            }
+            (_, 0) => format!("no single point of failure among {all}, but some are not checked"),
+            (_, 1) => format!("1 single point of failure among {all}"),
+            (_, n) => format!("{} single points of failure among {all}", grouped(n as i128)),
+        }
+    }
+
+    pub fn text(&self) -> String {
+        let design = self.model.graph.design;
+        let mut lines = vec![format!("{}: {}", design.cluster.name, self.verdict())];
+        let mut heading = "";
+        for case in &self.cases {
+            let own = match case.is_single_point() {
+                true => "single points of failure",
+                false if case.effects.is_empty() => {
+                    "failures that affect no pod, volume or etcd member"
+                }
+                false => "failures that the cluster survives",
+            };
+            if std::mem::replace(&mut heading, own) != own {
+                lines.push(format!("\n{own}"));
+            }
+            lines.push(format!("  {}", self.model.title(case)));
+            lines.extend(case.effects.iter().take(12).map(|effect| format!("    {effect}")));
+            let more = case.effects.len().saturating_sub(12);
+            lines.extend((more > 0).then(|| format!("    and {}", count_of(more, "more effect"))));
+        }
+        if !self.unchecked.is_empty() {
+            lines.push(format!("\nnot checked: {}", list_of(&self.unchecked, "and")));
+        }
+        lines.join("\n")
+    }
+
+    pub fn json(&self) -> Value {
+        let Graph { design, topology, .. } = self.model.graph;
+        let case = |case: &Case| {
+            let names = case.devices.iter().map(|device| topology.devices(design).name(*device));
+            json!({
+                "kind": case.kind, "fabric": case.fabric.map(|id| &design.fabrics[id].name),
+                "single_point_of_failure": case.is_single_point(), "effects": case.effects,
+                "devices": Value::from_iter(names),
+            })
+        };
+        json!({
+            "cluster": design.cluster.name, "verdict": self.verdict(), "devices": self.count(false),
+            "single_points_of_failure": self.count(true), "missing_paths": self.broken,
+            "cases": Value::from_iter(self.cases.iter().map(case)), "not_checked": self.unchecked,
+        })
+    }
+}

@@ -1,0 +1,239 @@
+//! `aic capacity --minimize`: the smallest parameter values at which a design passes.
+//!
+//! The search calculates nothing itself. It compiles the design, and reads the diagnostics.
+
+mod repair;
+mod trials;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+use serde_json::json;
+
+use crate::app::cli::{CompileArgs, Format, print_json, print_line};
+use crate::generate::Compilation;
+use crate::generate::project::Target;
+use crate::support::base::compact::Order as _;
+use crate::support::base::names::count_of;
+use crate::support::base::quantity::to_f64;
+use trials::{Class, Key, Stop, Trials};
+
+/// Every value up to this distance below the answer is tried, because passing values have gaps.
+const WINDOW: i64 = 128;
+
+#[derive(Serialize)]
+struct Parameter {
+    name: String,
+    value: i64,
+    /// The obstacles at smaller values, the nearest first.
+    ruled_out_by: Vec<Reason>,
+}
+
+#[derive(Serialize)]
+struct Reason {
+    code: &'static str,
+    /// The message for the largest of the values.
+    message: String,
+    values: Vec<i64>,
+}
+
+#[derive(Serialize)]
+struct Totals {
+    hosts: usize,
+    gpus: usize,
+    switches: usize,
+    racks: usize,
+    power_w: f64,
+    /// Whether the draw of some equipment is unknown.
+    power_is_lower_bound: bool,
+}
+
+/// Prints the answer or the obstacle. Returns whether there is an answer.
+pub fn run(target: &Target, names: &[String], common: &CompileArgs) -> Result<bool, String> {
+    let mut trials = Trials::new(target, names, common)?;
+    let result = search(&mut trials);
+    trials::show_progress("");
+
+    let is_json = matches!(common.format, Format::Json);
+    match &result {
+        Ok(parameters) => print_answer(&trials, parameters, is_json)?,
+        Err(Stop::Input(message)) => return Err(message.clone()),
+        Err(Stop::NoAnswer(lines)) if is_json => {
+            print_json(&json!({ "found": false, "obstacles": lines, "trials": trials.count() }))?
+        }
+        Err(Stop::NoAnswer(lines)) => print_line(&format!(
+            "{}: found no values that pass\n  {}",
+            target.entry,
+            lines.join("\n  ")
+        ))?,
+    };
+    Ok(result.is_ok())
+}
+
+fn search(trials: &mut Trials) -> Result<Vec<Parameter>, Stop> {
+    let start = trials.start()?;
+    let mut values = repair::passing_values(trials, start)?;
+    let parameters = lower_all(trials, &mut values)?;
+
+    match repair::with_fewer_warnings(trials, &values)? {
+        Some(mut larger) => lower_all(trials, &mut larger),
+        None => Ok(parameters),
+    }
+}
+
+/// What the answer takes for granted.
+fn assumptions(c: &crate::generate::Compilation) -> Vec<String> {
+    let model = crate::plan::simulate::failures::Dependencies::new(
+        &c.design,
+        &c.topology,
+        &c.nodes,
+        &c.manifests,
+    );
+    let describe = |servers| {
+        format!("assumes that {servers} never fail, and have their own racks and switch ports")
+    };
+    model.external_storage().iter().map(describe).collect()
+}
+
+fn lower_all(trials: &mut Trials, values: &mut [i64]) -> Result<Vec<Parameter>, Stop> {
+    // A smaller value can let another parameter fall, so repeat until none does.
+    loop {
+        let before = values.to_vec();
+        let mut parameters = Vec::new();
+        for index in 0..values.len() {
+            parameters.push(lower(trials, values, index)?);
+        }
+        if values == before {
+            return Ok(parameters);
+        }
+    }
+}
+
+/// Sets one parameter to its smallest value that adds no obstacle.
+fn lower(trials: &mut Trials, values: &mut [i64], index: usize) -> Result<Parameter, Stop> {
+    let tolerated = BTreeSet::from_iter(trials.obstacles(values)?.keys().copied());
+    // Large steps first bring a generous value near the answer.
+    let mut step = values[index] / 2;
+    while step >= WINDOW / 2 {
+        values[index] -= step;
+        if trials.obstacles(values)?.keys().any(|key| !tolerated.contains(key)) {
+            values[index] += step;
+        }
+        step /= 2;
+    }
+
+    let mut reasons = BTreeMap::<Key, Reason>::new();
+
+    for value in values[index].saturating_sub(WINDOW).max(0)..=values[index] {
+        values[index] = value;
+        let obstacles = trials.obstacles(values)?;
+        if obstacles.keys().all(|key| tolerated.contains(key)) {
+            break;
+        }
+
+        for (key, message) in obstacles.iter().filter(|(key, _)| !tolerated.contains(key)) {
+            let reason = reasons.entry(*key).or_insert(Reason {
+                code: key.code,
+                message: String::new(),
+                values: Vec::new(),
+            });
+            reason.message.clone_from(message);
+            reason.values.push(value);
+        }
+    }
+
+    // That a selection is empty says little if a real need applies above it.
+    if reasons.keys().any(|key| key.class < Class::Invalid) {
+        reasons.retain(|key, reason| key.class < Class::Invalid || reason.values != [0]);
+    }
+    let mut ruled_out_by = Vec::from_iter(reasons.into_values().rev());
+    ruled_out_by.order_by_key(|reason| std::cmp::Reverse(reason.values.last().copied()));
+    Ok(Parameter { name: trials.names[index].clone(), value: values[index], ruled_out_by })
+}
+
+impl Totals {
+    fn of(c: &Compilation) -> Self {
+        let power = crate::plan::topology::racks::total_power(&c.design, &c.topology);
+        Self {
+            hosts: c.design.hosts.len(),
+            gpus: c.design.hosts.iter().map(|host| host.system.gpus().count()).sum(),
+            switches: c.topology.switches.len() + c.design.rack_switches.len(),
+            racks: c.design.racks.len(),
+            power_w: to_f64(power.value),
+            power_is_lower_bound: power.at_least,
+        }
+    }
+
+    fn text(&self) -> String {
+        let counts = [
+            (self.hosts, "host"),
+            (self.gpus, "GPU"),
+            (self.switches, "switch"),
+            (self.racks, "rack"),
+        ];
+        let bound = if self.power_is_lower_bound { "at least " } else { "" };
+        format!(
+            "total: {}, {bound}{:.1}kW",
+            counts.map(|(count, noun)| count_of(count, noun)).join(", "),
+            self.power_w / 1e3
+        )
+    }
+}
+
+impl Reason {
+    fn text(&self) -> String {
+        let mut runs =
+            Vec::from_iter(self.values.chunk_by(|a, b| a + 1 == *b).map(|run| match run {
+                [first, .., last] => format!("{first} to {last}"),
+                _ => run[0].to_string(),
+            }));
+        if runs.len() > 3 {
+            runs.splice(1..runs.len() - 1, ["…".to_owned()]);
+        }
+        format!("  at {}: {} ({})", runs.join(", "), self.message, self.code)
+    }
+}
+
+fn print_answer(trials: &Trials, parameters: &[Parameter], is_json: bool) -> Result<i32, String> {
+    let values = Vec::from_iter(parameters.iter().map(|parameter| parameter.value));
+    let c = trials.compile(&values)?;
+    let mut remarks =
+        Vec::from_iter(c.diagnostics.iter().map(|found| {
+            format!("{}: {} ({})", found.severity.as_str(), found.message, found.code)
+        }));
+    remarks.extend(
+        super::queues::unchecked(&c.design, &c.nodes)
+            .map(|reason| format!("not checked: {reason}")),
+    );
+
+    if is_json {
+        return print_json(&json!({
+            "found": true,
+            "cluster": c.design.cluster.name,
+            "parameters": parameters,
+            "roles": super::roles::json(&c),
+            "training": super::roles::training_json(&c),
+            "serving": super::serving::json(&c),
+            "assumptions": assumptions(&c),
+            "remarks": remarks,
+            "totals": Totals::of(&c),
+            "set": trials.settings(&values),
+            "trials": trials.count(),
+        }));
+    }
+
+    let mut lines = vec![format!("{}: the smallest values that pass\n", c.design.cluster.name)];
+    for Parameter { name, value, ruled_out_by } in parameters {
+        lines.push(format!("{name} = {value}"));
+        lines.extend(ruled_out_by.iter().map(Reason::text));
+        lines.extend(ruled_out_by.is_empty().then(|| "  nothing needs more".into()));
+    }
+    lines.extend(super::roles::training_lines(&c));
+    lines.extend(super::serving::lines(&c));
+    lines.extend(assumptions(&c).iter().map(|text| format!("\n{text}")));
+    lines.push(String::new());
+    lines.extend(remarks);
+    lines.push(Totals::of(&c).text());
+    lines.push(format!("--set {}", trials.settings(&values).join(" --set ")));
+    print_line(&lines.join("\n"))
+}

@@ -1,0 +1,217 @@
+//! Compiles the design with given parameter values, and lists what keeps it from passing.
+
+use std::collections::BTreeMap;
+use std::io::IsTerminal as _;
+use std::rc::Rc;
+
+use crate::app::cli::CompileArgs;
+use crate::app::cli::options::{compile_with, options};
+use crate::generate::Compilation;
+use crate::generate::project::Target;
+use crate::language::lang::Options;
+use crate::plan::nodes::placement::Proof;
+use crate::rules::levels::is_downgraded;
+use crate::support::base::{Severity, Span};
+
+const MOST_TRIALS: usize = 3000;
+pub const FAILED_ASSERT: &str = "AIC0120";
+const UNCHECKED_ASSERT: &str = "AIC0122";
+
+/// From the mildest to the worst. An obstacle can hide milder ones.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Class {
+    Warning,
+    /// A failed assertion, or workloads that do not fit.
+    Need,
+    Error,
+    /// The design could not be evaluated, so no rule has run.
+    Invalid,
+}
+
+/// Identifies an obstacle across trials, although the numbers in its message change.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Key {
+    pub class: Class,
+    pub code: &'static str,
+    span: Option<Span>,
+}
+
+/// The message of each obstacle.
+pub type Obstacles = BTreeMap<Key, String>;
+
+/// Why the search ends without an answer.
+pub enum Stop {
+    /// The command or the project is wrong.
+    Input(String),
+    NoAnswer(Vec<String>),
+}
+
+impl From<String> for Stop {
+    fn from(message: String) -> Self {
+        Self::Input(message)
+    }
+}
+
+pub struct Trials<'a> {
+    pub names: &'a [String],
+    target: &'a Target,
+    common: &'a CompileArgs,
+    options: Options,
+    known: BTreeMap<Vec<i64>, Rc<Obstacles>>,
+    /// The labels of each trial's diagnostics, which have the values that an assertion compares.
+    labels: BTreeMap<Vec<i64>, BTreeMap<Option<Span>, String>>,
+}
+
+impl<'a> Trials<'a> {
+    pub fn new(
+        target: &'a Target,
+        names: &'a [String],
+        common: &'a CompileArgs,
+    ) -> Result<Self, String> {
+        // A lock file describes one size, and would object to every other.
+        let lock = Some(format!("{}.none", target.lock));
+        let options = Options { lock, ..options(target, common)? };
+        Ok(Self { names, target, common, options, known: BTreeMap::new(), labels: BTreeMap::new() })
+    }
+
+    pub fn count(&self) -> usize {
+        self.known.len()
+    }
+
+    /// The values that the design and the command line give to the parameters.
+    pub fn start(&self) -> Result<Vec<i64>, String> {
+        let mut values = Vec::new();
+        for (index, name) in self.names.iter().enumerate() {
+            if self.names[..index].contains(name) {
+                return Err(format!("`--minimize` names `{name}` twice"));
+            }
+
+            self.check_parameter(name)?;
+            let c = self.run(Options { ask: vec![name.clone()], ..self.options.clone() })?;
+            let Some(value) = c.answers.first().and_then(|answer| answer.as_ref()?.parse().ok())
+            else {
+                let error = c
+                    .diagnostics
+                    .iter()
+                    .find(|found| found.severity == Severity::Error && !c.is_complete);
+                let reason = error.map(|error| format!(": {}", error.message)).unwrap_or_default();
+                return Err(format!("`{name}` is not an integer parameter with a value{reason}"));
+            };
+            values.push(value);
+        }
+        Ok(values)
+    }
+
+    /// Fails unless `--set` can give the name an integer.
+    fn check_parameter(&self, name: &str) -> Result<(), String> {
+        if name.ends_with(".aic") {
+            return Err(format!("write `{name}` before `--minimize`"));
+        }
+
+        let mut options = self.options.clone();
+        options.set.push((name.into(), "1".into()));
+        let c = self.run(options)?;
+        if let Some(error) = c
+            .diagnostics
+            .iter()
+            .find(|found| found.code == crate::language::lang::codes::SYNTAX_ERROR)
+        {
+            let place =
+                error.span().map_or_else(|| self.target.entry.clone(), |at| c.sources.location(at));
+            return Err(format!("{place}: {}", error.message));
+        }
+
+        let is_at_setting = |span: Span| c.sources.get(span.file).name == format!("--set {name}");
+        match c.diagnostics.iter().find(|found| found.span().is_some_and(is_at_setting)) {
+            Some(found) => Err(format!("`--minimize {name}`: {}", found.message)),
+            None => Ok(()),
+        }
+    }
+
+    pub fn settings(&self, values: &[i64]) -> Vec<String> {
+        self.names.iter().zip(values).map(|(name, value)| format!("{name}={value}")).collect()
+    }
+
+    fn run(&self, options: Options) -> Result<Compilation, String> {
+        compile_with(&self.target.disk, self.target, self.common, options, false)
+    }
+
+    pub fn compile(&self, values: &[i64]) -> Result<Compilation, String> {
+        let mut options = self.options.clone();
+        options.set.extend(self.names.iter().cloned().zip(values.iter().map(i64::to_string)));
+        self.run(options)
+    }
+
+    pub fn obstacles(&mut self, values: &[i64]) -> Result<Rc<Obstacles>, Stop> {
+        if let Some(known) = self.known.get(values) {
+            return Ok(known.clone());
+        }
+
+        let settings = self.settings(values).join(" ");
+        if self.count() >= MOST_TRIALS {
+            return Err(Stop::NoAnswer(vec![format!(
+                "the search reached its limit of {MOST_TRIALS} designs at {settings}; \
+                start nearer to the answer with `--set`"
+            )]));
+        }
+        show_progress(&format!("design {}: {settings}", self.count() + 1));
+
+        let c = self.compile(values)?;
+        let found = obstacles(&c, self.common.deny_warnings);
+        // An error can be the reason why a value is unknown.
+        if found.keys().all(|key| key.class < Class::Error)
+            && let Some(assert) = c.diagnostics.iter().find(|found| found.code == UNCHECKED_ASSERT)
+        {
+            let condition = assert.labels.first().map_or("", |label| c.sources.text(label.span));
+            return Err(Stop::NoAnswer(vec![format!(
+                "`{condition}` at {settings}: {}",
+                assert.message
+            )]));
+        }
+        let labels = c
+            .diagnostics
+            .iter()
+            .map(|own| (own.span(), format!("{:?}{:?}", own.labels, own.notes)));
+        self.labels.insert(values.to_vec(), labels.collect());
+        Ok(self.known.entry(values.to_vec()).or_insert(found.into()).clone())
+    }
+
+    /// Whether two finished trials have an obstacle with the same numbers.
+    pub fn agree_on(&self, key: &Key, trials: [&[i64]; 2]) -> bool {
+        let [first, second] = trials.map(|values| {
+            Some((self.known.get(values)?.get(key)?, self.labels.get(values)?.get(&key.span)))
+        });
+        first.is_some() && first == second
+    }
+}
+
+/// Replaces the current line of a terminal.
+pub fn show_progress(text: &str) {
+    if std::io::stderr().is_terminal() {
+        eprint!("\r\x1b[K{text:.78}");
+    }
+}
+
+fn obstacles(c: &Compilation, denies_warnings: bool) -> Obstacles {
+    let mut all = Obstacles::new();
+    for found in &c.diagnostics {
+        let class = match found.severity {
+            Severity::Advice => continue,
+            Severity::Warning if is_downgraded(found) => Class::Error,
+            Severity::Warning if denies_warnings => Class::Need,
+            Severity::Warning => Class::Warning,
+            Severity::Error if found.code == FAILED_ASSERT => Class::Need,
+            Severity::Error if c.is_complete => Class::Error,
+            Severity::Error => Class::Invalid,
+        };
+        let span = found.labels.first().map(|label| label.span);
+        all.entry(Key { class, code: found.code, span }).or_insert_with(|| found.message.clone());
+    }
+
+    let unplaced =
+        (c.is_complete && c.nodes.proof != Proof::Fits).then(|| super::super::verdict(c, &c.nodes));
+    if let Some(message) = unplaced.or(super::super::missing_paths(c).pop()) {
+        all.insert(Key { class: Class::Need, code: "placement", span: None }, message);
+    }
+    all
+}

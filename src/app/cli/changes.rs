@@ -1,0 +1,116 @@
+//! The verdict on a change, which `aic diff`, `aic review` and `aic rollout` all print.
+
+use serde_json::{Value, json};
+
+use super::CompileArgs;
+use super::accept::{Accepted, BY_OPTION};
+use super::annotations::Finding;
+use super::diff::is_allowed;
+use super::helm::Helm;
+use super::sides::{Allowance, LoadedSide, rebuild_after_upgrade};
+use crate::compare::{Comparison, Impact, Loss, Side, charts, compare_for_report};
+
+/// The differences between two sides, split into design changes and changes from an aic upgrade.
+pub struct Changes {
+    pub design: Comparison,
+    /// The changes caused by the aic upgrade, and the upgrade's display name.
+    pub update: Option<(Comparison, String)>,
+    /// Releases that were not rendered, and problems of the lock file and of `aic.accept`.
+    pub warnings: Vec<String>,
+    pub accepted: Accepted,
+}
+
+impl Changes {
+    pub fn between(
+        old: &LoadedSide,
+        new: &LoadedSide,
+        helm: &Helm,
+        allowed: &[Allowance],
+        common: &CompileArgs,
+    ) -> Result<Self, String> {
+        let mut accepted = new.accepted_since(old);
+
+        let updated = rebuild_after_upgrade(old, new, common).transpose()?;
+        let mut update = None;
+        if let Some(updated) = &updated {
+            let mut comparison = compare_for_report(&old.side(), &updated.side())?;
+            accepted.settle(&mut comparison, allowed);
+            update = Some((comparison, updated.name.clone()));
+        }
+
+        let base = if old.has_errors { new } else { updated.as_ref().unwrap_or(old) };
+        let (mut design, mut warnings) = compare([base.side(), new.side()], helm)?;
+        if old.has_errors {
+            let mut loss = Loss::of_invalid_base(&new.side());
+            loss.accepted = is_allowed(allowed, Impact::Unknown, [&accepted.site, ""])
+                .then(|| BY_OPTION.into());
+            design.losses.push(loss);
+        }
+        accepted.settle(&mut design, allowed);
+
+        let edited = Some(new.side().texts.altered()).filter(|files| !files.is_empty());
+        let edited = edited.map(|files| {
+            format!(
+                "{} was edited after its build: {}",
+                new.name,
+                crate::support::base::names::some_of(&files)
+            )
+        });
+        let problems =
+            edited.into_iter().chain(new.lock_problem(old)).chain(accepted.unused_lines());
+        warnings.extend(problems.map(|text| format!("warning: {text}")));
+        Ok(Self { design, update, warnings, accepted })
+    }
+
+    pub fn losses(&self) -> impl Iterator<Item = &Loss> {
+        self.design.losses.iter().chain(self.update.iter().flat_map(|(update, _)| &update.losses))
+    }
+
+    pub fn passes(&self) -> bool {
+        self.accepted.needed_lines().is_empty()
+    }
+
+    /// The warnings, and how to accept what fails.
+    pub fn remarks(&self) -> Vec<String> {
+        [self.warnings.clone(), self.accepted.instructions()].concat()
+    }
+
+    /// The losses as annotations of the project's files.
+    pub fn findings(&self, new: &LoadedSide) -> Vec<Finding> {
+        let Some((target, _)) = &new.compiled else { return Vec::new() };
+        self.losses().map(|loss| Finding::new(loss, target)).collect()
+    }
+
+    pub fn json(&self, old: &LoadedSide, new: &LoadedSide) -> Value {
+        let mut value = json!({
+            "format": 1,
+            "old": old.name,
+            "new": new.name,
+            "impact": self.design.worst(),
+            "cluster": self.design.cluster,
+            "changes": self.design.changes,
+            "losses": self.design.losses,
+            "not_checked": self.design.not_checked(),
+            "passed": self.passes(),
+            "warnings": self.warnings,
+            "accept": self.accepted.needed_lines(),
+        });
+        if let Some((update, _)) = &self.update {
+            value["update"] = json!({ "impact": update.worst(), "changes": update.changes });
+            value["update"]["losses"] = json!(update.losses);
+        }
+        value
+    }
+}
+
+/// Also returns why `--render` did not render some releases.
+fn compare(sides: [Side; 2], helm: &Helm) -> Result<(Comparison, Vec<String>), String> {
+    if !helm.render {
+        return Ok((compare_for_report(&sides[0], &sides[1])?, Vec::new()));
+    }
+
+    let ([old, new], failures) = charts::rendered(sides.each_ref(), &|side, name, release| {
+        helm.template(side, name, release)
+    });
+    Ok((compare_for_report(&old.side(), &new.side())?, failures))
+}

@@ -1,0 +1,41 @@
+//! `aic doc`: generates the documentation as a static site.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+
+use super::options::{compile, has_design};
+use super::{CompileArgs, path_error};
+use crate::generate::project::targets;
+
+#[derive(Args)]
+pub struct Arguments {
+    /// Design whose declarations to include [default: the design in the current directory, if any]
+    file: Option<PathBuf>,
+    /// Output directory.
+    #[arg(short, long, value_name = "DIR", default_value = "site")]
+    out: PathBuf,
+    #[command(flatten)]
+    common: CompileArgs,
+}
+
+/// Runs the command.
+pub fn run(arguments: &Arguments) -> Result<i32, String> {
+    let file = arguments.file.as_deref();
+    let target = if has_design(file) { targets(file)?.into_iter().next() } else { None };
+    let compilation = target.map(|target| compile(&target, &arguments.common)).transpose()?;
+    let files = crate::app::docgen::site(compilation.as_ref());
+    for (path, text) in &files {
+        write(&arguments.out.join(path), text)?;
+    }
+    super::print_line(&format!(
+        "{}: {}",
+        arguments.out.join("index.html").display(),
+        crate::support::base::names::count_of(files.len(), "file")
+    ))
+}
+
+fn write(path: &Path, text: &str) -> Result<(), String> {
+    let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+    folder.and_then(|()| std::fs::write(path, text)).map_err(path_error(path))
+}

@@ -1,0 +1,149 @@
+//! `aic explain`.
+
+use clap::Args;
+
+use super::print_line;
+use crate::app::docgen::guides;
+use crate::language::lang::codes::{LANGUAGE, language_code};
+use crate::language::lang::stdlib;
+use crate::rules;
+use crate::rules::search::Hit;
+use crate::support::base::names::nearest;
+
+#[derive(Args)]
+pub struct Arguments {
+    /// A rule code (AIC0401), a rule or check name, a guide (docs/limits.md), a kind, a field
+    /// (workload.grace) or a product [default: list all codes]
+    code: Option<String>,
+    /// Search the rules and guides for a symptom, such as a log line or an error name.
+    #[arg(long, value_name = "TEXT", conflicts_with = "code")]
+    search: Option<String>,
+    /// Print all rules as one Markdown document (docs/rules.md).
+    #[arg(long, conflicts_with_all = ["code", "search"])]
+    markdown: bool,
+}
+
+/// The maximum number of rules, and of guide sections, in search results.
+const MAX_RESULTS: usize = 5;
+
+/// Runs the command.
+pub fn run(arguments: &Arguments) -> Result<i32, String> {
+    if arguments.markdown {
+        return print_line(rules::markdown().trim_end());
+    }
+    if let Some(text) = &arguments.search {
+        return search(text);
+    }
+    match &arguments.code {
+        Some(code) => explain(code),
+        None => print_line(&list_codes()),
+    }
+}
+
+/// Lists all codes, one per line.
+fn list_codes() -> String {
+    let language = LANGUAGE.iter().map(|(code, text)| format!("{code}  {text}"));
+    let rules = rules::all().map(|rule| {
+        format!("{}  {} ({}): {}", rule.code, rule.name, rule.severity.as_str(), rule.summary)
+    });
+    let mut lines: Vec<String> = language.chain(rules).collect();
+    lines.sort();
+    lines.join("\n")
+}
+
+fn explain(code: &str) -> Result<i32, String> {
+    if let Some((code, summary)) =
+        rules::VERIFICATION.iter().find(|(known, _)| known.eq_ignore_ascii_case(code))
+    {
+        return print_line(&format!(
+            "# {code}: {summary}\n\n`aic verify` reports this code. Run `aic explain \
+            docs/verify.md` for its thresholds."
+        ));
+    }
+
+    // Version 0.5 has a separate page for the options.
+    let code = if code == "docs/options.md" { "docs/commands.md" } else { code };
+    if let Some(rule) = rules::resolve(code) {
+        if let Some(check) = rule.checks.iter().find(|check| check.name == code) {
+            print_line(&format!(
+                "`{code}`: {}. This check is part of {}.\n",
+                check.summary, rule.code
+            ))?;
+        }
+        return print_line(rule.explanation().trim_end());
+    }
+    if let Some(guide) =
+        guides::GUIDES.iter().find(|guide| code == format!("docs/{}.md", guide.name))
+    {
+        return print_line(guide.text.trim_end());
+    }
+    match language_code(code) {
+        Some(text) => print_line(&format!("# {}\n\n{text}", code.to_uppercase())),
+        None => print_line(reference(code).ok_or_else(|| unknown_code_error(code))?.trim()),
+    }
+}
+
+/// The declaration of a product, a part of the field reference, or the products of a family.
+fn reference(name: &str) -> Option<String> {
+    if let Some((file, start, end)) = stdlib::find(name) {
+        return Some(format!(
+            "// {}\n{}",
+            stdlib::FILES[file].0,
+            &stdlib::FILES[file].1[start..end]
+        ));
+    }
+    if let Some(text) =
+        Some(crate::language::design::print::explain(name)).filter(|own| !own.is_empty())
+    {
+        return Some(text);
+    }
+
+    let family =
+        Vec::from_iter(stdlib::names().filter(|own| own.split('_').any(|word| word == name)));
+    family.first().map(|first| {
+        format!(
+            "The library has {}.\nRun `aic explain {first}` for one of them.",
+            family.join(", ")
+        )
+    })
+}
+
+fn unknown_code_error(code: &str) -> String {
+    let known = LANGUAGE.iter().map(|(code, _)| *code).chain(rules::all().map(|rule| rule.code));
+    let near = nearest(&code.to_uppercase(), known)
+        .map_or(String::new(), |near| format!(" (did you mean {near}?)"));
+    format!("unknown code `{code}`{near}; run `aic explain` to list all codes")
+}
+
+fn search(text: &str) -> Result<i32, String> {
+    let hits = rules::search::search(text);
+    let sections = guides::search(text);
+    if hits.is_empty() && sections.is_empty() {
+        return nothing_found(text);
+    }
+    let mut lines: Vec<String> = hits.iter().take(MAX_RESULTS).map(format_hit).collect();
+    lines.extend(
+        hits.first().map(|best| format!("\nRun `aic explain {}` for details.\n", best.code)),
+    );
+    for (guide, heading) in sections.iter().take(MAX_RESULTS) {
+        lines.push(format!("docs/{}.md  {heading}", guide.name));
+    }
+    lines.extend(sections.first().map(|(guide, _)| {
+        format!("\nRun `aic explain docs/{}.md` to read the guide.", guide.name)
+    }));
+    print_line(lines.join("\n").trim_end())
+}
+
+fn nothing_found(text: &str) -> Result<i32, String> {
+    print_line(&format!(
+        "No rule matches `{text}`. Search for the error message without names, numbers and \
+        timestamps (`Insufficient nvidia.com/gpu`), or for the failing component (`checkpoint`, \
+        `NCCL`, `etcd`). Run `aic explain` to list all rules."
+    ))?;
+    Ok(1)
+}
+
+fn format_hit(hit: &Hit) -> String {
+    let seen = hit.seen.map_or(String::new(), |seen| format!("\n         symptom: {seen}"));
+    format!("{}  {}{seen}", hit.code, hit.summary)
+}

@@ -1,0 +1,102 @@
+//! `aic export`.
+
+use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, ValueEnum};
+
+use super::check::compile_valid;
+use super::{CompileArgs, path_error, print_line};
+use crate::generate::project;
+use crate::generate::{Compilation, export};
+use crate::support::base::names::count_of;
+
+#[derive(Args)]
+pub struct Arguments {
+    /// Export format.
+    #[arg(value_enum)]
+    format_of_export: Format,
+    /// Entry file of the design [default: cluster.aic, or all sites in aic.toml]
+    file: Option<PathBuf>,
+    /// Output directory [default: standard output, if the export is a single file]
+    #[arg(short, long, value_name = "DIR")]
+    out: Option<PathBuf>,
+    #[command(flatten)]
+    common: CompileArgs,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// CSV files to import into NetBox.
+    Netbox,
+    /// A Graphviz DOT graph.
+    Dot,
+    /// A containerlab topology of the Ethernet fabrics.
+    Containerlab,
+}
+
+/// Runs the command.
+pub fn run(arguments: &Arguments) -> Result<i32, String> {
+    let targets = project::targets(arguments.file.as_deref())?;
+    let multi_site = targets.len() > 1;
+    for target in targets {
+        let site = multi_site.then(|| std::ffi::OsString::from(&target.site));
+        match compile_valid(target, &arguments.common)? {
+            Ok(compilation) => export_design(&compilation, site.as_deref(), arguments)?,
+            Err(code) => return Ok(code),
+        }
+    }
+    Ok(0)
+}
+
+fn export_design(
+    c: &Compilation,
+    site: Option<&OsStr>,
+    arguments: &Arguments,
+) -> Result<(), String> {
+    let files = export::files(c, arguments.format_of_export.into());
+    if files.is_empty() {
+        return Err(format!(
+            "cluster `{}` has no cabled Ethernet fabric, so the containerlab topology would be \
+            empty",
+            c.design.cluster.name
+        ));
+    }
+    write_output(&files, site, arguments)
+}
+
+/// Prints a single file or writes to a directory. With several sites, each gets a subdirectory.
+fn write_output(
+    files: &BTreeMap<String, String>,
+    site: Option<&OsStr>,
+    arguments: &Arguments,
+) -> Result<(), String> {
+    match (&arguments.out, site) {
+        (None, None) if files.len() == 1 => {
+            files.values().try_for_each(|text| print_line(text.trim_end()).map(drop))
+        }
+        (None, _) => Err("this export has several files; choose a directory with `-o`".into()),
+        (Some(dir), Some(site)) => write(&dir.join(site), files),
+        (Some(dir), None) => write(dir, files),
+    }
+}
+
+impl From<Format> for export::Format {
+    fn from(format: Format) -> Self {
+        match format {
+            Format::Netbox => export::Format::Netbox,
+            Format::Dot => export::Format::Dot,
+            Format::Containerlab => export::Format::Containerlab,
+        }
+    }
+}
+
+fn write(dir: &Path, files: &BTreeMap<String, String>) -> Result<(), String> {
+    std::fs::create_dir_all(dir).map_err(path_error(dir))?;
+    for (name, text) in files {
+        let path = dir.join(name);
+        std::fs::write(&path, text).map_err(path_error(&path))?;
+    }
+    print_line(&format!("{} in {}", count_of(files.len(), "file"), dir.display())).map(drop)
+}

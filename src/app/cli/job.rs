@@ -1,0 +1,259 @@
+//! `aic job`: prints one run of a job.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use serde_json::Value;
+
+use super::check::compile_valid;
+use super::options::single_target;
+use super::{CompileArgs, print_line};
+use crate::generate::Compilation;
+use crate::generate::lower::kubernetes::QUEUE_LABEL;
+use crate::generate::lower::kubernetes::workloads::is_shared;
+use crate::generate::lower::object::Document;
+use crate::generate::lower::{self, yaml};
+use crate::k8s::manifests::identity::ObjectId;
+use crate::language::design::{Existing, WorkloadId, WorkloadKind, WorkloadWord};
+use crate::plan::nodes::queues::ledger::Ledger;
+use crate::support::base::names::{Grammar, kubernetes_name, list_of, nearest};
+
+#[derive(Args)]
+pub struct Arguments {
+    /// Training or batch workload of the design.
+    workload: String,
+    /// Name of the job [default: the workload's name and a hash of the job]
+    #[arg(long)]
+    name: Option<String>,
+    /// Entry file of the design [default: cluster.aic]
+    #[arg(long, value_name = "FILE")]
+    design: Option<PathBuf>,
+    #[command(flatten)]
+    common: CompileArgs,
+}
+
+/// Controllers append a role, two indexes and a random suffix, within the 63 characters of a label.
+const LONGEST_NAME: usize = 40;
+
+pub fn run(arguments: &Arguments) -> Result<i32, String> {
+    let target = single_target(arguments.design.as_deref())?;
+    let c = match compile_valid(target, &arguments.common)? {
+        Ok(c) => c,
+        Err(code) => return Ok(code),
+    };
+    let id = find(&c, &kubernetes_name(&arguments.workload))?;
+    let at = c.design.workloads[id].at.whole;
+    for own in c.diagnostics.iter().filter(|d| d.points_into(at) && !arguments.common.quiet) {
+        eprintln!("{}", super::render::human(own, &c.sources, false, true));
+    }
+    check_quota(&c, id)?;
+
+    let name = match &arguments.name {
+        Some(name) => name.clone(),
+        None => default_name(&c, id)?,
+    };
+    check_name(&c, id, &name)?;
+
+    let mut job = lower::job::run(&c, id, &name)?;
+    lower::job::use_queue_template(&c, id, &mut job);
+    let shared = Vec::from_iter(job.extract_if(.., |document| is_shared(document)));
+    for document in &mut job {
+        adopt_queue_label(&mut document.value);
+    }
+    detach_from_bundle(&c, id, &mut job)?;
+    check_needs(arguments, &c, &job, &shared)?;
+    print_line(Vec::from_iter(job.iter().map(yaml::document)).join("---\n").trim_end())
+}
+
+/// A run brings only its own objects, so the bundle must have all others that it needs.
+fn check_needs(
+    arguments: &Arguments,
+    c: &Compilation,
+    job: &[Document],
+    shared: &[Document],
+) -> Result<(), String> {
+    if arguments.common.set.is_empty() {
+        return Ok(());
+    }
+
+    let common = CompileArgs { set: Vec::new(), ..arguments.common.clone() };
+    let built = super::options::compile(&single_target(arguments.design.as_deref())?, &common)?;
+    if built.has_errors() {
+        eprintln!("not checked: the objects that this run needs, because the design needs `--set`");
+        return Ok(());
+    }
+
+    let [wanted, present] = [c, &built].map(|own| lower::lower(own).all_objects());
+    let run = Vec::from_iter(job.iter().map(|document| &document.value));
+    let mut candidates = Vec::from_iter(shared.iter().map(|document| &document.value));
+    candidates.extend(wanted.iter().map(|object| &*object.value));
+    candidates.retain(|other| run.iter().all(|own| ObjectId::of(own) != ObjectId::of(other)));
+
+    let mut missing = Vec::new();
+    for at in lower::references::needed(run, &candidates) {
+        let Some(id) = ObjectId::of(candidates[at]) else { continue };
+        let found = present.iter().find(|object| object.id().as_ref() == Some(&id));
+
+        // Other devices or other traffic would stop the run. Another quota or size would not.
+        let must_match = id.kind.ends_with("NetworkPolicy")
+            || shared.iter().any(|own| own.value == *candidates[at]);
+        if found.is_none_or(|object| must_match && *object.spec() != candidates[at]["spec"]) {
+            missing.push(id.to_string());
+        }
+    }
+
+    if missing.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "this run needs {}, which the bundle does not have in this form without `--set`; put these \
+        values into the design or a `--params` file, and apply that bundle first",
+        list_of(&missing, "and")
+    ))
+}
+
+/// The name changes with the job, so that only a changed job starts another run.
+fn default_name(c: &Compilation, id: WorkloadId) -> Result<String, String> {
+    let declared = &c.design.workloads[id].name;
+    let text = String::from_iter(lower::job::run(c, id, declared)?.iter().map(yaml::document));
+    let suffix = format!("-{:08x}", xxhash_rust::xxh3::xxh3_64(text.as_bytes()) >> 32);
+    let stem = &declared[..declared.len().min(LONGEST_NAME - suffix.len())];
+    Ok(format!("{}{suffix}", stem.trim_end_matches('-')))
+}
+
+fn check_name(c: &Compilation, id: WorkloadId, name: &str) -> Result<(), String> {
+    if !Grammar::Label.holds(name)
+        || name.len() > LONGEST_NAME
+        || !name.starts_with(|c: char| c.is_ascii_lowercase())
+    {
+        return Err(format!(
+            "`{name}` is not a valid job name; use up to {LONGEST_NAME} lowercase letters, \
+            digits and hyphens, starting with a letter"
+        ));
+    }
+    if c.design.workloads.with_ids().any(|(other, workload)| other != id && workload.name == name) {
+        return Err(format!("the design has another workload `{name}`"));
+    }
+    Ok(())
+}
+
+/// On an existing cluster with GPUs, a job without a queue needs nothing of the bundle.
+fn detach_from_bundle(c: &Compilation, id: WorkloadId, job: &mut [Document]) -> Result<(), String> {
+    let cluster = &c.design.cluster;
+    let workload = &c.design.workloads[id];
+    if workload.queue.is_some()
+        || !cluster.has(Existing::Kubernetes)
+        || !cluster.has(Existing::GpuOperator)
+    {
+        return Ok(());
+    }
+
+    let mut classes = lower::job::documents(lower::lower(c));
+    classes.retain(|document| {
+        matches!(document.value["kind"].as_str(), Some("RuntimeClass" | "PriorityClass"))
+    });
+    for document in job {
+        detach(&mut document.value, &classes, workload.service_account.is_some())?;
+    }
+    Ok(())
+}
+
+fn find(c: &Compilation, name: &str) -> Result<WorkloadId, String> {
+    let workloads = &c.design.workloads;
+    let Some(id) = workloads.position(|workload| workload.name == name) else {
+        let near = nearest(name, workloads.iter().map(|workload| &*workload.name));
+        let hint = near.map_or(String::new(), |near| format!("; did you mean `{near}`?"));
+        return Err(format!("the design has no workload `{name}`{hint}"));
+    };
+    match workloads[id].word() {
+        WorkloadWord::Training | WorkloadWord::Batch if workloads[id].replicas > 1 => {
+            Err(format!("workload `{name}` has several replicas; set `replicas` to 0 or 1"))
+        }
+        WorkloadWord::Training | WorkloadWord::Batch => Ok(id),
+        _ => Err(format!("workload `{name}` is not a training or batch job")),
+    }
+}
+
+/// A template counts against no quota, so the design's own check does not cover it.
+fn check_quota(c: &Compilation, id: WorkloadId) -> Result<(), String> {
+    let (workload, quotas) = (&c.design.workloads[id], &*c.nodes.admission.quotas);
+    let place = workload.queue.zip(c.design.pool_of(workload)).filter(|_| workload.replicas == 0);
+    let Some((queue, pool)) = place else { return Ok(()) };
+    let pods = match workload.kind {
+        WorkloadKind::Batch { completions, parallelism, at_least, .. } => {
+            at_least.unwrap_or(parallelism).min(completions)
+        }
+        _ => workload.nodes,
+    };
+    let charge = quotas.charge(c.nodes.pods[id].iter().map(|shape| (shape, pods as usize)));
+    let own = quotas.in_pool(queue, pool);
+    let short = own.and_then(|quota| Ledger::new(quotas).shortfall(quotas, queue, quota, &charge));
+    short.map_or(Ok(()), |short| {
+        let ([needed, most], queue) = (short.amounts(), &c.design.queues[queue].name);
+        Err(format!(
+            "workload `{}` needs {needed} {} at once, but queue `{queue}` allows at most {most}",
+            workload.name, short.resource
+        ))
+    })
+}
+
+/// A workload's `labels` go to its pods, but Kueue reads the queue's name from the job.
+fn adopt_queue_label(job: &mut Value) {
+    fn find(value: &Value) -> Option<&Value> {
+        match value {
+            Value::Object(all) => all.get(QUEUE_LABEL).or_else(|| all.values().find_map(find)),
+            Value::Array(all) => all.iter().find_map(find),
+            _ => None,
+        }
+    }
+    if let Some(queue) = find(job).cloned() {
+        job["metadata"]["labels"][QUEUE_LABEL] = queue;
+    }
+}
+
+/// Replaces a pod's references to the bundle, which a user of an existing cluster may not apply.
+fn detach(value: &mut Value, classes: &[Document], has_account: bool) -> Result<(), String> {
+    match value {
+        Value::Object(spec) if spec.contains_key("containers") => {
+            if !has_account {
+                spec.shift_remove("serviceAccountName");
+            }
+            let priority = spec.get("priorityClassName");
+            if classes.iter().any(|class| priority == Some(&class.value["metadata"]["name"])) {
+                spec.shift_remove("priorityClassName");
+            }
+            let is_used = |class: &&Value| {
+                class["handler"] == "nvidia"
+                    && spec.get("runtimeClassName") == Some(&class["metadata"]["name"])
+            };
+            if let Some(class) = classes.iter().map(|class| &class.value).find(is_used) {
+                spec["runtimeClassName"] = "nvidia".into();
+                add_scheduling(value, &class["scheduling"])?;
+            }
+            Ok(())
+        }
+        Value::Object(all) => all.values_mut().try_for_each(|v| detach(v, classes, has_account)),
+        Value::Array(all) => all.iter_mut().try_for_each(|v| detach(v, classes, has_account)),
+        _ => Ok(()),
+    }
+}
+
+/// Merges the `scheduling` of a RuntimeClass into a pod, as the API server does.
+fn add_scheduling(pod: &mut Value, scheduling: &Value) -> Result<(), String> {
+    for (label, wanted) in scheduling["nodeSelector"].as_object().into_iter().flatten() {
+        let own = &mut pod["nodeSelector"][label];
+        if !own.is_null() && own != wanted {
+            return Err(format!("the job selects {own} for `{label}`, but its pool has {wanted}"));
+        }
+        *own = wanted.clone();
+    }
+
+    for toleration in scheduling["tolerations"].as_array().into_iter().flatten() {
+        match pod["tolerations"].as_array_mut() {
+            Some(own) if own.contains(toleration) => {}
+            Some(own) => own.push(toleration.clone()),
+            None => pod["tolerations"] = vec![toleration.clone()].into(),
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,410 @@
+//! `aic lock`: records deployed hardware in the lock file. Also handles lock updates for `aic
+//! build`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+
+use super::check::{report, verdict};
+use super::options::{compile, compile_from, lock_of};
+use super::{CompileArgs, print_line};
+use crate::generate::Compilation;
+use crate::generate::bundle::saved::SavedBundle;
+use crate::generate::bundle::state::State;
+use crate::generate::project::{Disk, Target, targets};
+use crate::language::design::Defaults;
+use crate::language::design::{Lock, LockedDevice, Remedy};
+use crate::plan::lock::deployed::Differences;
+use crate::plan::lock::{
+    merged, moves, of_bundle, planned, pruned, read_backwards, without_gone, without_gone_networks,
+    write,
+};
+use crate::rules;
+use crate::support::base::bundle_path::BundlePath;
+use crate::support::base::escape::shell_word;
+use crate::support::base::folder::Folder;
+use crate::support::base::names::count_of;
+use crate::support::base::{Changed, Diagnostic, Severity, Sources as _};
+use crate::support::disk;
+
+#[derive(Args)]
+pub struct Arguments {
+    /// Entry file of the design [default: cluster.aic, or all sites in aic.toml]
+    file: Option<PathBuf>,
+    /// Bundle that the cluster was installed from [default: the bundle in the output directory, if
+    /// any]
+    #[arg(long, value_name = "BUNDLE")]
+    from: Option<PathBuf>,
+    /// Release the names, addresses, rack units and ports of hardware that was removed from the
+    /// design, and the addresses of removed networks.
+    #[arg(long, conflicts_with = "from")]
+    prune: bool,
+    /// Upgrade to the latest defaults and show the resulting changes.
+    #[arg(long, conflicts_with_all = ["from", "prune"])]
+    defaults: bool,
+    /// Show the changes from `--defaults` without writing the lock file.
+    #[arg(long, requires = "defaults")]
+    dry_run: bool,
+    #[command(flatten)]
+    common: CompileArgs,
+}
+
+/// A lock file in which one site would overwrite the assignments of another.
+fn shared_lock(targets: &[Target]) -> Option<&str> {
+    let mut seen = BTreeSet::new();
+    targets.iter().map(|target| target.lock.as_str()).find(|path| !seen.insert(*path))
+}
+
+/// Writes the lock file of each design.
+pub fn run(arguments: &Arguments) -> Result<i32, String> {
+    let targets = targets(arguments.file.as_deref())?;
+    if targets.len() > 1 && (arguments.from.is_some() || arguments.common.lock.is_some()) {
+        return Err("the project has several designs; specify the entry file to lock".into());
+    }
+    if let Some(path) = shared_lock(&targets) {
+        return Err(format!(
+            "several sites have the lock file `{path}`; write `{{site}}` in `build.lock`"
+        ));
+    }
+
+    for target in &targets {
+        let site = Site::new(target, &arguments.common)?;
+        let c = if arguments.from.is_some() {
+            compile(target, &arguments.common)?
+        } else {
+            site.compile()?
+        };
+        if arguments.defaults {
+            match upgrade_defaults(&site, c, arguments.dry_run)? {
+                0 => continue,
+                code => return Ok(code),
+            }
+        }
+        let Some(lock) = next_lock(&site, &c, arguments)? else { return site.report_errors(c) };
+        site.write(&lock)?;
+        let bundle = arguments.from.as_ref().unwrap_or(&target.out);
+        let mut state = State::read(bundle);
+        if !state.files.is_empty() {
+            state.locked = true;
+            state.write(bundle).map_err(super::path_error(bundle))?;
+        }
+        if arguments.common.shows_status() {
+            if arguments.prune {
+                for network in networks(&c.design.lock).difference(&networks(&lock)) {
+                    print_line(&format!("released the addresses of network `{network}`"))?;
+                }
+            }
+            print_line(&format!("{} records {}", site.path, device_summary(&lock)))?;
+        }
+    }
+    Ok(0)
+}
+
+fn upgrade_defaults(site: &Site, old: Compilation, dry_run: bool) -> Result<i32, String> {
+    site.must_exist(&old)?;
+    if old.design.lock.has(Defaults::NEWEST) {
+        return print_line(&format!("{} already uses the latest defaults", site.path));
+    }
+    let mut lock = Lock { defaults: Some(Defaults::NEWEST), ..Lock::clone(&old.design.lock) };
+    // An older lock only implies its rails, and running pods depend on them.
+    lock.rails.update(&old.topology.rails.locked(&old.design));
+    let new = site.with_lock(&lock)?;
+    if new.has_errors() {
+        return site.report_errors(new);
+    }
+    let lock = merged(&lock, &planned_lock(&new));
+    let built = |c| super::sides::build_side(&site.path, site.target.clone(), c);
+    // If the design already depends on the new defaults, compare with its last bundle instead.
+    let old = if old.has_errors() {
+        super::sides::load_bundle(&site.target.out)
+    } else {
+        Some(built(old)?)
+    };
+    let new = built(new)?;
+    let changes =
+        crate::compare::compare_for_report(&old.as_ref().unwrap_or(&new).side(), &new.side())?;
+    print_line(crate::compare::report::text::text(&changes, false).trim_end())?;
+    if dry_run { Ok(0) } else { site.write(&lock).map(|()| 0) }
+}
+
+/// Computes the new lock. Returns `None` if errors in the design or lock file prevent this.
+fn next_lock(site: &Site, c: &Compilation, arguments: &Arguments) -> Result<Option<Lock>, String> {
+    let lock = &c.design.lock;
+    let has =
+        |predicate: fn(&Remedy) -> bool| lock.faults.iter().any(|error| predicate(&error.mend));
+    let is_damaged = has(|fix| !matches!(fix, Remedy::Replan(_)));
+    if !is_complete(c)
+        || has(|fix| matches!(fix, Remedy::ByHand(_))) && arguments.from.is_none()
+        || arguments.prune && is_damaged
+    {
+        return Ok(None);
+    }
+    let locked = match &arguments.from {
+        Some(folder) if !is_bundle(folder) => {
+            return Err(format!("{} does not contain a bundle", folder.display()));
+        }
+        Some(folder) => {
+            let (name, owner) = (
+                &c.design.cluster.name,
+                crate::generate::bundle::owner(&Disk { root: folder.clone() }),
+            );
+            if let Some(owner) = owner.filter(|owner| owner != name) {
+                return Err(format!(
+                    "{} is the bundle of cluster `{owner}`, but the design is cluster `{name}`",
+                    folder.display()
+                ));
+            }
+            recover(c, folder)?
+        }
+        None if arguments.prune => return prune(site, c).map(Some),
+        None if lock.exists && !has(|fix| *fix == Remedy::Rewrite) => resolve_duplicates(site, c)?,
+        None => merged(&resolve_duplicates(site, c)?, &recover(c, &site.target.out)?),
+    };
+    // Record the deployed hardware even if the design still conflicts with it.
+    let planned = site.with_lock(&locked)?;
+    if !planned.has_errors() {
+        return Ok(Some(merged(&locked, &planned_lock(&planned))));
+    }
+    if locked.things.is_empty() {
+        return Ok(None);
+    }
+
+    eprintln!(
+        "warning: {} has errors, so only the deployed hardware is recorded; run `aic check`",
+        site.target.entry
+    );
+    Ok(Some(locked))
+}
+
+/// Resolves duplicate lock entries by keeping the entry that causes fewer moves.
+fn resolve_duplicates(site: &Site, c: &Compilation) -> Result<Lock, String> {
+    let mut first = Lock::clone(&c.design.lock);
+    if first.faults.iter().any(|error| error.mend == Remedy::Choose) {
+        let last = read_backwards(&site.target.disk.read(&site.path).unwrap_or_default());
+        let mut extra_moves: BTreeMap<String, i64> = BTreeMap::new();
+        moves(&first, &planned_lock(c))
+            .into_iter()
+            .for_each(|moved| *extra_moves.entry(moved.path).or_default() += 1);
+        moves(&last, &planned_lock(&site.with_lock(&last)?))
+            .into_iter()
+            .for_each(|moved| *extra_moves.entry(moved.path).or_default() -= 1);
+        first
+            .things
+            .extend(last.things.into_iter().filter(|(path, _)| extra_moves.get(path) > Some(&0)));
+
+        if first.rails != last.rails {
+            let other = Lock { rails: last.rails, ..first.clone() };
+            let errors = |lock| {
+                site.with_lock(lock)
+                    .map(|c| [Severity::Error, Severity::Warning].map(|severity| c.count(severity)))
+            };
+            if errors(&other)? < errors(&first)? {
+                return Ok(other);
+            }
+        }
+    }
+    Ok(first)
+}
+
+fn is_bundle(folder: &Path) -> bool {
+    folder.join("plan.json").is_file()
+}
+
+fn read_bundle(c: &Compilation, folder: &Path) -> Result<Lock, String> {
+    let lock = of_bundle(&c.design, &Disk { root: folder.to_owned() });
+    lock.map_err(|error| format!("{}/{error}", folder.display()))
+}
+
+/// Reads the bundle from which a lock file is written. A build must not refuse an edited bundle in
+/// this way, because it is what repairs one.
+fn recover(c: &Compilation, folder: &Path) -> Result<Lock, String> {
+    let lock = read_bundle(c, folder)?;
+    let name = folder.display();
+    let has_assignments = |path: &str| {
+        ["plan.json", "network/cables.csv", "network/addresses.csv"].contains(&path)
+            || BundlePath(path).is_switch_configuration()
+            || BundlePath(path).is_in(Folder::Rails)
+    };
+
+    let saved = SavedBundle::open(folder);
+    if let Some(saved) = &saved {
+        saved.require_intact(has_assignments).map_err(|error| format!("{name}/{error}"))?;
+    }
+    if is_bundle(folder) && saved.is_none_or(|saved| saved.lacks_checksums()) {
+        eprintln!("warning: {name} has no checksums, so it was not checked for edits");
+    }
+    Ok(lock)
+}
+
+/// Removes stale entries before planning, because they can exhaust a network or leaf switch.
+fn prune(site: &Site, c: &Compilation) -> Result<Lock, String> {
+    site.must_exist(c)?;
+    let with_old_networks = without_gone(&c.design, &c.topology);
+    let lock = without_gone_networks(&c.design, &with_old_networks);
+
+    // Addresses are released only if the hosts get a valid plan without them.
+    let after = site.with_lock(&lock)?;
+    if after.has_errors() {
+        return Ok(with_old_networks);
+    }
+    let now = planned_lock(&after);
+    Ok(merged(&pruned(&lock, &now), &now))
+}
+
+/// The networks that have an address in the lock.
+fn networks(lock: &Lock) -> BTreeSet<&str> {
+    let keys = lock.things.values().flat_map(|device| device.addresses.keys());
+    keys.map(|key| LockedDevice::network(key)).collect()
+}
+
+/// Returns whether the whole design was evaluated. If not, a declaration that appears to be removed
+/// may just be invalid.
+pub fn is_complete(c: &Compilation) -> bool {
+    let is_from_rule = |d: &Diagnostic| rules::find(d.code).is_some() || d.code == "AIC0120";
+    c.diagnostics.iter().all(|d| d.severity != Severity::Error || is_from_rule(d))
+}
+
+/// Returns the lock entries for the current plan.
+pub fn planned_lock(c: &Compilation) -> Lock {
+    planned(&c.design, &c.topology).clone()
+}
+
+fn device_summary(lock: &Lock) -> String {
+    let switches = lock.things.values().filter(|device| device.is_switch()).count();
+    let hosts = lock.things.values().filter(|device| device.name.is_some() && !device.is_switch());
+    let hosts = count_of(hosts.count(), "host");
+    match switches {
+        0 => hosts,
+        1 => format!("{hosts} and 1 switch"),
+        _ => format!("{hosts} and {switches} switches"),
+    }
+}
+
+/// A design and the path of its lock file.
+pub struct Site<'a> {
+    pub target: &'a Target,
+    pub common: &'a CompileArgs,
+    pub path: String,
+}
+
+impl<'a> Site<'a> {
+    /// Creates a site that uses the lock file set by the project or by `--lock`.
+    pub fn new(target: &'a Target, common: &'a CompileArgs) -> Result<Self, String> {
+        Ok(Self { target, common, path: lock_of(target, common)? })
+    }
+
+    /// Compiles the design with `lock` instead of the lock file on disk.
+    pub fn with_lock(&self, lock: &Lock) -> Result<Compilation, String> {
+        let texts = [(self.path.clone(), write(lock))].into();
+        compile_from(&Changed { rest: &self.target.disk, texts }, self.target, self.common)
+    }
+
+    /// Returns whether parameters are overridden without `--lock`. Such one-off builds must not
+    /// change the default lock file.
+    pub fn has_overrides(&self) -> bool {
+        let CompileArgs { lock, set, params, .. } = self.common;
+        lock.is_none() && !(set.is_empty() && params.is_empty())
+    }
+
+    /// Writes the lock file.
+    pub fn write(&self, lock: &Lock) -> Result<(), String> {
+        if self.has_overrides() {
+            let path = &self.path;
+            return Err(format!(
+                "`--set` and `--params` require an explicit lock file; pass `--lock {path}` or \
+                another path"
+            ));
+        }
+        disk::replace(&self.target.disk.root.join(&self.path), &write(lock))
+    }
+
+    /// Fails if the design has no lock file.
+    pub fn must_exist(&self, c: &Compilation) -> Result<(), String> {
+        super::options::require_lock(&self.path, c)
+    }
+
+    /// Compiles the design. The rails that an older lock only implies come from the bundle, if the
+    /// design has been edited since.
+    pub fn compile(&self) -> Result<Compilation, String> {
+        let c = compile(self.target, self.common)?;
+        let lock = &c.design.lock;
+        if !lock.predates_rails()
+            || !lock.faults.is_empty()
+            || !is_complete(&c)
+            || !c.topology.is_complete()
+            || c.topology.rails.locked(&c.design).is_empty()
+        {
+            return Ok(c);
+        }
+
+        let out = &self.target.out;
+        let found = Differences::between(&Disk { root: out.clone() }, &c.design, &c.topology)
+            .map_err(|error| format!("{}/{error}", out.display()))?;
+        if found.rails.is_empty() {
+            return Ok(c);
+        }
+        self.with_lock(&Lock { rails: found.deployed_rails, ..Lock::clone(lock) })
+    }
+
+    /// The command that writes this lock file, from a bundle or from the default one.
+    pub fn lock_command(&self, from: Option<&Path>) -> String {
+        let mut words = vec!["aic".to_owned(), "lock".to_owned()];
+        let mut option =
+            |name: &str, value: &str| words.extend([name.into(), shell_word(value).into()]);
+
+        let CompileArgs { lock, set, params, .. } = self.common;
+        from.inspect(|dir| option("--from", &dir.to_string_lossy()));
+        params.iter().for_each(|file| option("--params", &file.to_string_lossy()));
+        set.iter().for_each(|pair| option("--set", pair));
+        if lock.is_some() || self.has_overrides() {
+            option("--lock", &self.path);
+        }
+
+        let (entry, here) = (
+            self.target.disk.root.join(&self.target.entry),
+            std::env::current_dir().unwrap_or_default(),
+        );
+        let entry = entry.strip_prefix(here).or(entry.strip_prefix(".")).unwrap_or(&entry);
+        words.push(shell_word(&entry.to_string_lossy()).into());
+        words.join(" ")
+    }
+
+    /// Prints the errors that prevent writing the lock file.
+    pub fn report_errors(&self, c: Compilation) -> Result<i32, String> {
+        let verdict = verdict(&c);
+        report(&[(self.target.clone(), c)], self.common)?;
+        eprintln!("{}: {verdict}; {} was not written", self.target.entry, self.path);
+        Ok(1)
+    }
+
+    /// Returns the lock with new entries added, or `None` if the lock file is up to date or absent.
+    fn updated_lock(&self, c: &Compilation) -> Option<Lock> {
+        let lock = c.design.lock.exists.then(|| merged(&c.design.lock, &planned_lock(c)))?;
+        (self.target.disk.read(&self.path) != Some(write(&lock))).then_some(lock)
+    }
+
+    /// Adds new entries to the lock file during a build.
+    pub fn update(&self, c: &Compilation) -> Result<(), String> {
+        self.updated_lock(c)
+            .filter(|_| !self.has_overrides())
+            .map_or(Ok(()), |lock| self.write(&lock))
+    }
+
+    /// Returns whether the lock file is up to date, and prints a message if it is not.
+    pub fn is_current(&self, c: &Compilation) -> Result<bool, String> {
+        self.must_exist(c)?;
+        let is_outdated = self.updated_lock(c).is_some_and(|mut lock| {
+            // The file of an earlier version is complete without the rails that it implies.
+            if c.design.lock.predates_rails() {
+                lock.rails = Default::default();
+            }
+            let text = self.target.disk.read(&self.path).unwrap_or_default();
+            text.lines().map(str::trim).filter(|line| !line.is_empty()).ne(write(&lock).lines())
+        });
+        if is_outdated {
+            eprintln!("{} is out of date; run `aic build` to update it", self.path);
+        }
+        Ok(!is_outdated)
+    }
+}

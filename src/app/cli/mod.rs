@@ -1,0 +1,343 @@
+//! The command-line interface, with one file per command. Disk, terminal and environment access
+//! belongs here, not in the compiler core.
+#![allow(clippy::disallowed_methods, reason = "the CLI performs I/O")]
+
+mod accept;
+mod annotations;
+mod build;
+mod capacity;
+mod changes;
+mod check;
+mod diff;
+mod doc;
+mod eval;
+mod explain;
+mod export;
+mod fit;
+mod fix;
+mod fmt;
+mod graph;
+mod helm;
+mod help;
+mod images;
+mod import;
+mod job;
+mod lock;
+mod mv;
+mod new;
+mod options;
+mod progress;
+pub mod render;
+mod replan;
+mod review;
+mod rollout;
+mod sides;
+mod skipped;
+mod test;
+mod topo;
+mod verify;
+mod why;
+
+use clap::error::{ContextKind, ContextValue};
+use std::fmt::Display;
+use std::io::IsTerminal;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, CommandFactory as _, Parser, Subcommand, ValueEnum};
+use serde::Serialize;
+
+/// Exit code of a usage or I/O error.
+pub const FAILED: i32 = 2;
+
+#[derive(Parser)]
+#[command(
+    name = "aic",
+    version,
+    about = "Compile a GPU cluster design into Kubernetes, host and switch configuration"
+)]
+struct Cli {
+    #[command(subcommand)]
+    command: Command,
+    /// Run the command in this directory.
+    #[arg(short = 'C', global = true, value_name = "DIR", display_order = 100)]
+    directory: Option<PathBuf>,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Check a design and generate its bundle.
+    Build(build::Arguments),
+    /// Simulate pod placement and show resource usage.
+    Capacity(capacity::Arguments),
+    /// Show how many GPUs a language model needs for serving.
+    Fit(fit::Arguments),
+    /// Check a design or Kubernetes manifests for errors.
+    Check(check::Arguments),
+    /// Generate offline HTML documentation for aic and your design.
+    Doc(doc::Arguments),
+    /// Evaluate an expression against a design and its plan.
+    Eval(eval::Arguments),
+    /// Explain a diagnostic code, or find the rule for a log message.
+    Explain(explain::Arguments),
+    /// Print a shell completion script.
+    ///
+    /// Example: `aic completions bash > /etc/bash_completion.d/aic`
+    Completions {
+        /// Shell to generate completions for.
+        shell: clap_complete::Shell,
+    },
+    /// Generate man pages.
+    Man {
+        /// Output directory.
+        dir: std::path::PathBuf,
+    },
+    /// Show how a change affects the cluster, its objects and running workloads.
+    Diff(diff::Arguments),
+    /// Review a pull request: checks, tests, bundles and the changes to every site.
+    Review(review::Arguments),
+    /// Format design files without changing their meaning.
+    Fmt(fmt::Arguments),
+    /// Create a directory with a working example design.
+    New(new::Arguments),
+    /// Create a design from a running cluster, an inventory or a cable list.
+    Import(import::Arguments),
+    /// Export fabrics to NetBox, Graphviz or containerlab.
+    Export(export::Arguments),
+    /// Draw a fabric, racks or a system as SVG.
+    Graph(graph::Arguments),
+    /// Print the rollout steps for a change, with host batches, checks and rollback.
+    Rollout(rollout::Arguments),
+    /// Compare a real cluster with its design, using the output of tests and tools.
+    Verify(verify::Arguments),
+    /// Run a project's tests.
+    Test(test::Arguments),
+    /// Show the bundle output that a declaration generates.
+    Trace(why::Arguments),
+    /// Show the design line that a bundle field comes from.
+    Why(why::Arguments),
+    /// Print one run of a job, for `kubectl create -f -`.
+    Job(job::Arguments),
+    /// List the bundle's container images and their names in your registry mirror.
+    Images(images::Arguments),
+    /// Show the connections between a host's devices, like `nvidia-smi topo -m`.
+    Topo(topo::Arguments),
+    /// Record names, rack positions, addresses and cabling for later builds.
+    Lock(lock::Arguments),
+    /// Rename a rack, host, fabric or network in the design and lock file, keeping node names.
+    Mv(mv::Arguments),
+    /// Allow locked assignments to change, and show the work required.
+    Replan(replan::Arguments),
+    /// Run the language server on standard input and output.
+    Lsp {
+        /// Has no effect. Many LSP clients pass this flag.
+        #[arg(long, hide = true)]
+        stdio: bool,
+    },
+    /// Print the schema of all declaration kinds and fields.
+    Schema {
+        /// Print the Markdown reference instead of JSON.
+        #[arg(long)]
+        markdown: bool,
+    },
+}
+
+/// The output format.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum Format {
+    /// Human-readable text.
+    #[default]
+    Human,
+    /// Machine-readable JSON.
+    Json,
+    /// SARIF 2.1.0, for code scanning.
+    Sarif,
+    /// GitHub Actions annotations.
+    Github,
+}
+
+/// When colours are used.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum Color {
+    /// Use colours if the output is a terminal.
+    #[default]
+    Auto,
+    /// Always use colours.
+    Always,
+    /// Never use colours.
+    Never,
+}
+
+/// Options shared by all commands that compile a design.
+#[derive(Args, Clone, Debug, Default)]
+pub struct CompileArgs {
+    /// File or directory with CRDs (`kubectl get crd -o yaml`) to validate your manifests against.
+    /// `aic build` also validates the generated objects.
+    #[arg(long, value_name = "PATH")]
+    schemas: Option<PathBuf>,
+    /// Set a parameter as `name=value` or `module.name=value` (can be repeated).
+    #[arg(long = "set", value_name = "NAME=VALUE")]
+    pub set: Vec<String>,
+    /// Read parameters from a TOML file.
+    #[arg(long, value_name = "FILE")]
+    pub params: Vec<std::path::PathBuf>,
+    /// Lock file for this environment [default: the lock file next to the entry file]
+    #[arg(long, value_name = "FILE")]
+    pub lock: Option<std::path::PathBuf>,
+    /// Output format for diagnostics.
+    #[arg(long, value_enum, default_value_t)]
+    pub format: Format,
+    /// Fail if there are warnings.
+    #[arg(long)]
+    pub deny_warnings: bool,
+    /// Report a rule as an error. RULE is a code, a name, a category such as `storage`, `warnings`
+    /// or `advice` (can be repeated).
+    #[arg(long, value_name = "RULE")]
+    pub deny: Vec<String>,
+    /// Report a rule as a warning (can be repeated).
+    #[arg(long, value_name = "RULE")]
+    pub warn: Vec<String>,
+    /// Suppress a rule's diagnostics (can be repeated).
+    #[arg(long, value_name = "RULE")]
+    pub allow: Vec<String>,
+    /// When to use colours.
+    #[arg(long, value_enum, default_value_t)]
+    pub color: Color,
+    /// Print only errors.
+    #[arg(long, short)]
+    pub quiet: bool,
+    /// Print compiler statistics, such as bytes parsed and rules run.
+    #[arg(long)]
+    pub timings: bool,
+}
+
+impl CompileArgs {
+    fn shows_status(&self) -> bool {
+        self.format == Format::Human && !self.quiet
+    }
+}
+
+impl Color {
+    /// Whether colours are used on a stream.
+    fn is_on(self, stream: &impl IsTerminal) -> bool {
+        match self {
+            Color::Always => true,
+            Color::Never => false,
+            Color::Auto => stream.is_terminal() && std::env::var_os("NO_COLOR").is_none(),
+        }
+    }
+}
+
+/// Parses the command line, runs the command and returns the exit code.
+pub fn main() -> i32 {
+    let cli = match Cli::try_parse() {
+        Ok(cli) => cli,
+        Err(error) => {
+            // Build the grouped help only when it may be shown.
+            let mut error =
+                help::with_grouped_help(Cli::command()).try_get_matches().err().unwrap_or(error);
+            if error
+                .get(ContextKind::InvalidValue)
+                .is_some_and(|value| ["html", "markdown"].contains(&&*value.to_string()))
+            {
+                let tip = "`aic diff` has the options `--html FILE` and `--markdown`";
+                error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+            }
+            let code = if error.use_stderr() { FAILED } else { 0 };
+            let _ = error.print();
+            return code;
+        }
+    };
+    let entered =
+        cli.directory.as_deref().map(|dir| std::env::set_current_dir(dir).map_err(path_error(dir)));
+    entered.transpose().and_then(|_| run(cli.command)).unwrap_or_else(|message| {
+        eprintln!("aic: {message}");
+        FAILED
+    })
+}
+
+fn run(command: Command) -> Result<i32, String> {
+    match command {
+        Command::Build(arguments) => build::run(&arguments),
+        Command::Capacity(arguments) => capacity::run(&arguments),
+        Command::Fit(arguments) => fit::run(&arguments),
+        Command::Export(arguments) => export::run(&arguments),
+        Command::Job(arguments) => job::run(&arguments),
+        Command::Images(arguments) => images::run(&arguments),
+        Command::Graph(arguments) => graph::run(&arguments),
+        Command::Topo(arguments) => topo::run(&arguments),
+        Command::Lock(arguments) => lock::run(&arguments),
+        Command::Mv(arguments) => mv::run(&arguments),
+        Command::Replan(arguments) => replan::run(&arguments),
+        Command::Lsp { .. } => crate::app::lsp::run(),
+        Command::Diff(arguments) => diff::run(&arguments),
+        Command::Review(arguments) => review::run(&arguments),
+        Command::Rollout(arguments) => rollout::run(&arguments),
+        Command::Verify(arguments) => verify::run(&arguments),
+        Command::Test(arguments) => test::run(&arguments),
+        Command::Trace(arguments) => why::trace(&arguments),
+        Command::Why(arguments) => why::why(&arguments),
+        Command::Fmt(arguments) => fmt::run(&arguments),
+        Command::Completions { shell } => completions(shell),
+        Command::Man { dir } => write_man_pages(&dir),
+        Command::Import(arguments) => import::run(&arguments),
+        Command::New(arguments) => new::run(&arguments),
+        Command::Check(arguments) => check::run(&arguments),
+        Command::Doc(arguments) => doc::run(&arguments),
+        Command::Eval(arguments) => eval::run(&arguments),
+        Command::Explain(arguments) => explain::run(&arguments),
+        Command::Schema { markdown: false } => print_json(&crate::language::design::print::json()),
+        Command::Schema { markdown: true } => {
+            print_line(crate::language::design::print::markdown().trim_end())
+        }
+    }
+}
+
+fn completions(shell: clap_complete::Shell) -> Result<i32, String> {
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut Cli::command(), "aic", &mut script);
+    print_with(|out| out.write_all(&script))
+}
+
+fn write_man_pages(dir: &Path) -> Result<i32, String> {
+    std::fs::create_dir_all(dir)
+        .and_then(|()| clap_mangen::generate_to(Cli::command(), dir))
+        .map_err(path_error(dir))?;
+    Ok(0)
+}
+
+/// Returns a function that prefixes an error with `path`.
+fn path_error<E: Display>(path: &Path) -> impl Fn(E) -> String {
+    move |error| format!("{}: {error}", path.display())
+}
+
+/// Returns a directory's entries in sorted order.
+fn paths_in(folder: &Path) -> Result<Vec<PathBuf>, String> {
+    let entries = std::fs::read_dir(folder).map_err(path_error(folder))?;
+    let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
+    paths.sort();
+    Ok(paths)
+}
+
+fn print_json(value: &impl Serialize) -> Result<i32, String> {
+    print_line(&serde_json::to_string_pretty(value).map_err(|e| e.to_string())?)
+}
+
+/// Prints a line to standard output. A closed pipe is not an error.
+pub fn print_line(text: &str) -> Result<i32, String> {
+    print_with(|out| writeln!(out, "{text}"))
+}
+
+/// Streams the output of `make` to standard output.
+pub fn print_with(
+    make: impl FnOnce(&mut dyn std::io::Write) -> std::io::Result<()>,
+) -> Result<i32, String> {
+    match make(&mut std::io::stdout().lock()) {
+        Ok(()) => Ok(0),
+        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(0),
+        Err(error) => Err(format!("cannot write to standard output: {error}")),
+    }
+}
+
+#[doc(hidden)]
+#[deprecated(since = "0.3.0", note = "use `CompileArgs`")]
+pub use CompileArgs as Common;

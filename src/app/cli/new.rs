@@ -1,0 +1,130 @@
+//! `aic new`.
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, ValueEnum};
+
+use super::path_error;
+
+#[derive(Args)]
+pub struct Arguments {
+    /// Directory to create the design in.
+    dir: PathBuf,
+    /// Template to start from.
+    #[arg(long, value_enum, default_value = "starter")]
+    like: Template,
+}
+
+/// The examples that are available as templates.
+#[derive(Clone, Copy, ValueEnum)]
+enum Template {
+    /// Three servers in a rack, on kubeadm.
+    Starter,
+    /// Three workstations on an office switch, with k3s and a notebook.
+    Workstations,
+    /// Four servers on InfiniBand, with a distributed training job.
+    Training,
+    /// One server that serves a model.
+    Inference,
+    /// Two GPU instances on EKS.
+    Cloud,
+    /// Queues and workloads for an existing cluster.
+    Existing,
+    /// A lab with unequal hosts, a shared model, and students from a CSV file.
+    University,
+    /// A control plane, GPU and CPU pools and Ceph on four networks, sized by assertions.
+    Production,
+}
+
+/// Embeds an example's files as (name, contents) pairs.
+macro_rules! files {
+    ($example:literal: $($name:literal),*) => {
+        &[$(($name, include_str!(concat!("../../../examples/", $example, "/", $name)))),*]
+    };
+}
+
+impl Template {
+    /// The limits of a small cluster that the template accepts: a declaration, a rule and the
+    /// reason.
+    fn accepted_limits(self) -> &'static [[&'static str; 3]] {
+        const SHARED: [&str; 3] =
+            ["control_plane", "AIC1301", "there is no separate control plane host"];
+        const METRICS: [&str; 3] =
+            ["cluster", "AIC1420", "a drain may erase the metrics of this small cluster"];
+
+        match self {
+            Self::Starter => &[METRICS, ["fabric lab", "AIC0509", "the lab has one switch"]],
+            Self::Workstations => {
+                &[SHARED, ["control_plane", "AIC1305", "etcd has no dedicated disk"]]
+            }
+            Self::Training => &[
+                METRICS,
+                ["fabric lan", "AIC0509", "the node network has one switch"],
+                ["workload hello", "AIC1501", "this job takes seconds"],
+                ["workload hello", "AIC1018", "this job tests every host"],
+            ],
+            Self::Inference => &[SHARED],
+            Self::Cloud => &[METRICS],
+            Self::Existing | Self::University | Self::Production => &[],
+        }
+    }
+
+    fn with_limits(self, design: &str) -> String {
+        self.accepted_limits().iter().fold(
+            design.to_owned(),
+            |design, [declaration, code, reason]| {
+                let rule = crate::rules::find(code).map_or(*code, |rule| rule.name);
+                design.replacen(
+                    &format!("\n{declaration} "),
+                    &format!("\n@allow({rule}, \"{reason}\")\n{declaration} "),
+                    1,
+                )
+            },
+        )
+    }
+
+    fn files(self) -> &'static [(&'static str, &'static str)] {
+        match self {
+            Self::Starter => files!("starter": "cluster.aic"),
+            Self::Workstations => files!("workstations": "cluster.aic", "README.md"),
+            Self::Training => files!("training": "cluster.aic", "README.md"),
+            Self::Inference => files!("server": "cluster.aic", "README.md"),
+            Self::Production => files!("production": "cluster.aic", "README.md"),
+            Self::Cloud => files!("cloud": "cluster.aic", "README.md"),
+            Self::Existing => files!("existing": "cluster.aic", "hosts.csv", "README.md"),
+            Self::University => files!("university": "cluster.aic", "students.csv", "README.md"),
+        }
+    }
+}
+
+/// The `aic.toml` that enforces all rules of this version, unless `dir` is already in a project.
+pub(super) fn project_file(dir: &Path) -> Option<(PathBuf, String)> {
+    let absolute = std::path::absolute(dir).ok()?;
+    let text = concat!("[project]\naic = \">=", env!("CARGO_PKG_VERSION"), "\"\n");
+    let is_in_project = absolute.ancestors().any(|parent| parent.join("aic.toml").exists());
+    (!is_in_project).then(|| (dir.join("aic.toml"), text.into()))
+}
+
+/// Runs the command.
+pub fn run(Arguments { dir, like }: &Arguments) -> Result<i32, String> {
+    // Keep an existing README.
+    let files = like.files().iter().map(|(name, text)| {
+        (
+            dir.join(name),
+            if *name == "cluster.aic" { like.with_limits(text) } else { (*text).into() },
+        )
+    });
+    let mut files: Vec<_> =
+        files.filter(|(file, _)| !(file.ends_with("README.md") && file.exists())).collect();
+    files.extend(project_file(dir));
+    if let Some((file, _)) = files.iter().find(|(file, _)| file.exists()) {
+        return Err(format!("{} already exists", file.display()));
+    }
+    std::fs::create_dir_all(dir).map_err(path_error(dir))?;
+    files.iter().try_for_each(|(file, text)| crate::support::disk::replace(file, text))?;
+    super::print_line(&format!(
+        "created {}; to build it, run: cd {} && aic build",
+        files[0].0.display(),
+        dir.display()
+    ))
+}

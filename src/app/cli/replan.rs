@@ -1,0 +1,243 @@
+//! `aic replan`: the only command that moves locked assignments.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+use super::lock::{Site, is_complete, planned_lock};
+use super::options::single_target;
+use super::{CompileArgs, print_line};
+use crate::generate::Compilation;
+use crate::language::design::{Lock, LockFault, Remedy, replan};
+use crate::plan::lock::{Move, Price, Value, clashes, is_below, merged, moved, moves, without};
+
+#[derive(Args, Clone)]
+pub struct Arguments {
+    /// Racks, hosts, fabrics or networks to replan, such as `compute` or `infra[2].cpu[0]`.
+    #[arg(required_unless_present = "dry_run")]
+    paths: Vec<String>,
+    /// Entry file of the design [default: cluster.aic]
+    #[arg(long, value_name = "FILE")]
+    design: Option<PathBuf>,
+    /// Discard the locked assignments of the paths and plan them again, even if the design does not
+    /// require it.
+    #[arg(long)]
+    fresh: bool,
+    /// Show the changes without writing the lock file. Without a path, covers the whole cluster.
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    common: CompileArgs,
+}
+
+impl Arguments {
+    /// Removes the kind from paths such as `network.lan`, which `aic mv` accepts too.
+    fn with_plain_paths(&self, c: &Compilation) -> Self {
+        let mut plain = self.clone();
+        for path in plain.paths.iter_mut().filter(|path| require_locked(c, path).is_err()) {
+            if let Some(("rack" | "host" | "fabric" | "network", rest)) = path.split_once('.') {
+                *path = rest.to_owned();
+            }
+        }
+        plain
+    }
+
+    fn selects(&self, device: &str) -> bool {
+        self.paths.is_empty() || self.paths.iter().any(|path| is_below(device, path))
+    }
+
+    fn allows(&self, change: &Move) -> bool {
+        self.selects(&change.path) || change.on.as_ref().is_some_and(|on| self.selects(on))
+    }
+
+    /// Returns a selected path whose lock entry can be released to resolve the error.
+    fn path_to_release<'a>(&self, error: &'a LockFault) -> Option<&'a String> {
+        let Remedy::Replan(paths) = &error.mend else { return None };
+        paths.iter().find(|path| self.selects(path))
+    }
+}
+
+/// Changes locked assignments to resolve duplicates, to match the design, or to adopt a fresh plan.
+pub fn run(arguments: &Arguments) -> Result<i32, String> {
+    let target = single_target(arguments.design.as_deref())?;
+    let site = Site::new(&target, &arguments.common)?;
+    let mut c = site.compile()?;
+    site.must_exist(&c)?;
+    if c.design.lock.predates_rails() && c.design.lock.faults.is_empty() {
+        // The rails that an older lock implies must not change with the hosts that are released.
+        let rails = c.topology.rails.locked(&c.design);
+        if !rails.is_empty() {
+            c = site.with_lock(&Lock { rails, ..Lock::clone(&c.design.lock) })?;
+        }
+    }
+
+    let lock = c.design.lock.clone();
+    let arguments = &arguments.with_plain_paths(&c);
+    arguments.paths.iter().try_for_each(|path| require_locked(&c, path))?;
+    // Rewriting the lock file would hide its other errors.
+    if !is_complete(&c) || lock.faults.iter().any(|error| !matches!(error.mend, Remedy::Replan(_)))
+    {
+        return site.report_errors(c);
+    }
+    let released: Vec<_> =
+        lock.faults.iter().filter_map(|error| arguments.path_to_release(error)).collect();
+    if !released.is_empty() {
+        let rest = without(&lock, |path| released.iter().any(|other| *other == path));
+        return replan_fresh(&site, (&lock, &rest), arguments, true);
+    }
+
+    if lock.faults.is_empty()
+        && let Some(resized) = resize_blocks(&c, arguments)?
+    {
+        if !arguments.dry_run {
+            site.write(&resized)?;
+        }
+        if !arguments.paths.is_empty()
+            && !arguments.paths.iter().any(|path| has_devices(&lock, path))
+        {
+            return Ok(0);
+        }
+        c = site.with_lock(&resized)?;
+    }
+    apply_required_moves(&site, c, arguments)
+}
+
+/// Returns the lock with new block sizes, if the pods on a selected network need them.
+fn resize_blocks(c: &Compilation, arguments: &Arguments) -> Result<Option<Lock>, String> {
+    let before = c.topology.rails.locked(&c.design);
+    let mut after = before.clone();
+
+    for (id, pods) in &c.topology.rails.networks {
+        let path = c.design.networks[*id].written_name();
+        let Some(blocks) = pods.blocks.as_ref().filter(|_| arguments.selects(path)) else {
+            continue;
+        };
+        let Some(size) = blocks.best_size else {
+            return Err(format!("no block size fits network `{path}`; use a larger `cidr`"));
+        };
+
+        if size != blocks.size && (arguments.fresh || !blocks.fit(pods.demand)) {
+            print_line(&format!("{path}: {} → {size} pod addresses per host", blocks.size))?;
+            after.networks.entry(path.to_owned()).or_default().block = Some(size);
+        }
+    }
+    if after == before {
+        return Ok(None);
+    }
+
+    print_line("all pods on these networks must stop first; `aic rollout` prints the steps")?;
+    let mut lock = Lock::clone(&c.design.lock);
+    lock.rails.update(&after);
+    Ok(Some(lock))
+}
+
+fn has_devices(lock: &Lock, path: &str) -> bool {
+    without(lock, |device| is_below(device, path)).things != lock.things
+}
+
+fn require_locked(c: &Compilation, path: &str) -> Result<(), String> {
+    let mut rails =
+        c.topology.rails.networks.keys().map(|id| c.design.networks[*id].written_name());
+    let is_known = has_devices(&c.design.lock, path) || rails.any(|rail| is_below(rail, path));
+    is_known.then_some(()).ok_or_else(|| format!("`{path}` is not in the lock file"))
+}
+
+/// Applies the moves that the design requires. If there are none, computes a fresh plan.
+fn apply_required_moves(site: &Site, c: Compilation, arguments: &Arguments) -> Result<i32, String> {
+    let (lock, now) = (c.design.lock.clone(), planned_lock(&c));
+    let mut requested = moves(&lock, &now);
+    requested.retain(|change| arguments.allows(change));
+    if requested.is_empty() || arguments.fresh {
+        let rest = without(&lock, |path| arguments.selects(path));
+        return replan_fresh(site, (&lock, &rest), arguments, arguments.fresh);
+    }
+    if !c.topology.is_complete() || !lock.faults.is_empty() {
+        return site.report_errors(c);
+    }
+    let new = moved(&lock, &requested, &now);
+    require_no_conflicts(&new)?;
+    for path in lock.things.keys().filter(|path| new.get(path).is_none()) {
+        print_line(&format!("{path}: no longer in the plan, so its lock entry is removed"))?;
+    }
+    // A moved cable gets its new length from the next plan.
+    let replanned = site.with_lock(&new)?;
+    let new = if replanned.has_errors() { new } else { merged(&new, &planned_lock(&replanned)) };
+    finish(site, &requested, Some(new).filter(|_| !arguments.dry_run))
+}
+
+/// Fails if a move takes an assignment from a device that was not selected.
+fn require_no_conflicts(lock: &Lock) -> Result<(), String> {
+    let Some(clash) = clashes(lock).pop() else { return Ok(()) };
+    let [first, second] = &clash.paths;
+    Err(format!(
+        "`{first}` and `{second}` would both have {}; pass both paths to `aic replan`",
+        clash.number
+    ))
+}
+
+/// Plans with only the lock entries in `rest`, and writes the result if `should_apply` is set.
+fn replan_fresh(
+    site: &Site,
+    (old, rest): (&Lock, &Lock),
+    arguments: &Arguments,
+    should_apply: bool,
+) -> Result<i32, String> {
+    let fresh = site.with_lock(rest)?;
+    if !fresh.topology.is_complete() {
+        return site.report_errors(fresh);
+    }
+    let new = merged(rest, &planned_lock(&fresh));
+    let moved = moves(old, &new);
+    if moved.is_empty() && print_new_addresses(old, &new)? {
+        if should_apply && !arguments.dry_run {
+            return site.write(&new).map(|()| 0);
+        }
+        return print_line("nothing was written; `--fresh` without `--dry-run` applies this");
+    }
+
+    if !should_apply && !moved.is_empty() {
+        let command = replan(arguments.paths.first().map_or("PATH", String::as_str));
+        print_line(&format!(
+            "the design requires no changes; `{command} --fresh` would make these changes:"
+        ))?;
+    }
+    finish(site, &moved, Some(new).filter(|_| should_apply && !arguments.dry_run))
+}
+
+/// An address on a network of another name is no move, but it changes a deployed device too.
+/// Returns whether there is one.
+fn print_new_addresses(old: &Lock, new: &Lock) -> Result<bool, String> {
+    let mut has_any = false;
+    for (path, device) in &new.things {
+        let Some(deployed) = old.get(path) else { continue };
+        for (network, address) in &device.addresses {
+            if !deployed.addresses.values().any(|known| known == address) {
+                print_line(&format!("{path}: gets the new address {address} on {network}"))?;
+                has_any = true;
+            }
+        }
+    }
+    Ok(has_any)
+}
+
+/// Writes the lock file, if given, and prints the moves.
+fn finish(site: &Site, moved: &[Move], lock: Option<Lock>) -> Result<i32, String> {
+    lock.iter().try_for_each(|lock| site.write(lock))?;
+    for group in moved.chunk_by(|a, b| a.path == b.path) {
+        print_line(&format!("{}: {}", group[0].path, describe_moves(group)))?;
+    }
+    print_line(&if moved.is_empty() {
+        "no assignments change".into()
+    } else {
+        Price::of(moved).to_string()
+    })
+}
+
+/// Describes one device's moves. More than two cable moves are shown as a count.
+fn describe_moves(moved: &[Move]) -> String {
+    let is_cable = |change: &&Move| matches!(change.value, Value::Cable(_) | Value::Pair(_));
+    let cables = moved.iter().filter(is_cable).count();
+    let named = moved.iter().filter(|change| cables <= 2 || !is_cable(change));
+    let named = named.map(|change| format!("{} → {}", change.old, change.new));
+    named.chain((cables > 2).then(|| format!("{cables} cables"))).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,282 @@
+//! `aic review`: one verdict for the checks, the tests, the bundles and the changes of a project.
+
+mod comment;
+mod setup;
+
+use std::path::PathBuf;
+
+use clap::Args;
+use serde_json::{Value, json};
+
+use super::annotations::{Finding, in_repository, sarif_with_losses};
+use super::changes::Changes;
+use super::check::{all_sites, fails, parts, report, verdict};
+use super::diff::{is_known, refused_removal};
+use super::sides::{Allowance, Sides, split_allowed_impacts};
+use super::{CompileArgs, Format, build, options, print_json, print_line, test};
+use crate::compare::Comparison;
+use crate::generate::Compilation;
+use crate::generate::project::Target;
+use crate::support::base::compact::Order as _;
+use crate::support::base::names::count_of;
+use crate::support::base::{Diagnostic, Severity};
+use crate::support::disk;
+
+#[derive(Args)]
+pub struct Arguments {
+    /// Branch that the pull request is merged into, such as `origin/main`.
+    #[arg(default_value = "HEAD")]
+    base: String,
+    /// Write the pull request comment as Markdown.
+    #[arg(long, value_name = "FILE")]
+    comment: Option<PathBuf>,
+    /// Write the diagnostics of all sites as one SARIF document.
+    #[arg(long, value_name = "FILE")]
+    sarif: Option<PathBuf>,
+    /// Write the test results as JUnit XML.
+    #[arg(long, value_name = "FILE")]
+    junit: Option<PathBuf>,
+    /// Create a GitHub workflow, pre-commit hooks, `.gitattributes` and a first test. The workflow
+    /// installs aic from SOURCE: a wheel, or a Git URL with an optional `#BRANCH` or `#TAG`.
+    #[arg(long, value_name = "SOURCE", conflicts_with_all = ["base", "comment", "sarif", "junit"])]
+    init: Option<String>,
+    #[command(flatten)]
+    helm: super::helm::Helm,
+    #[command(flatten)]
+    common: CompileArgs,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Verdict {
+    Passed,
+    Failed,
+    NotChecked,
+}
+
+/// One row of the review.
+struct Step {
+    title: String,
+    verdict: Verdict,
+    summary: String,
+    /// Plain text that explains the summary.
+    details: String,
+    changes: Option<Comparison>,
+    findings: Vec<Finding>,
+}
+
+impl Step {
+    fn new(title: impl Into<String>, verdict: Verdict, summary: impl Into<String>) -> Self {
+        let (title, summary) = (title.into(), summary.into());
+        Self {
+            title,
+            verdict,
+            summary,
+            details: String::new(),
+            changes: None,
+            findings: Vec::new(),
+        }
+    }
+
+    fn json(&self) -> Value {
+        let losses = self.changes.as_ref().map_or(&[][..], |changes| &changes.losses);
+        json!({
+            "title": self.title, "result": self.verdict.as_str(), "summary": self.summary,
+            "details": self.details, "losses": losses,
+        })
+    }
+
+    /// A step that could not run.
+    fn broken(title: impl Into<String>, message: String) -> Self {
+        Self { details: message, ..Self::new(title, Verdict::Failed, "could not run") }
+    }
+}
+
+impl Verdict {
+    fn of(passes: bool) -> Self {
+        if passes { Self::Passed } else { Self::Failed }
+    }
+
+    fn as_str(self) -> &'static str {
+        match self {
+            Self::Passed => "passed",
+            Self::Failed => "failed",
+            Self::NotChecked => "not checked",
+        }
+    }
+}
+
+/// Runs the command.
+pub fn run(arguments: &Arguments) -> Result<i32, String> {
+    if let Some(source) = &arguments.init {
+        return setup::run(source, &arguments.common);
+    }
+    let (allowed, common) = split_allowed_impacts(&arguments.common);
+    let (mut steps, mut sites) = match checked_sites(&common) {
+        Ok(sites) => (Vec::new(), sites),
+        Err(message) => (vec![Step::broken("Project", message)], Vec::new()),
+    };
+    if matches!(common.format, Format::Human | Format::Github) {
+        report(&sites, &common)?;
+    }
+
+    if !sites.is_empty() {
+        let quiet = CompileArgs { format: Format::Human, quiet: true, ..common.clone() };
+        for (target, c) in &sites {
+            steps.extend(site_steps(target, c, arguments, &allowed, &quiet));
+        }
+        steps.extend(removed_sites(&arguments.base, &allowed));
+        steps.extend(bundles(&mut sites));
+        steps.extend(tests(arguments, &common));
+    }
+    let passes = steps.iter().all(|step| step.verdict != Verdict::Failed);
+    if let Some(file) = &arguments.comment {
+        disk::replace(file, &comment::markdown(&project_name(&common), passes, &steps))?;
+    }
+    let findings = || steps.iter().flat_map(|step| &step.findings);
+    if let Some(file) = &arguments.sarif {
+        disk::replace(file, &format!("{:#}\n", sarif_with_losses(parts(&sites), findings())))?;
+    }
+
+    match common.format {
+        Format::Human => {}
+        Format::Json => _ = print_json(&document(&sites, passes, &steps))?,
+        Format::Sarif => _ = print_json(&sarif_with_losses(parts(&sites), findings()))?,
+        Format::Github => {
+            for finding in findings() {
+                print_line(&finding.github())?;
+            }
+        }
+    }
+
+    let text = comment::text(passes, &steps);
+    match common.format {
+        Format::Human | Format::Github => drop(print_line(&text)?),
+        Format::Json | Format::Sarif => eprintln!("{text}"),
+    }
+    Ok(i32::from(!passes))
+}
+
+/// The JSON of `aic check`, with the verdict and its steps.
+fn document(sites: &[(Target, Compilation)], passes: bool, steps: &[Step]) -> Value {
+    let diagnostics = sites.iter().map(|(_, c)| (c.diagnostics.as_slice(), &c.sources));
+    let mut document = json!(super::render::json(diagnostics));
+    document["passed"] = passes.into();
+    document["steps"] = steps.iter().map(Step::json).collect();
+    document
+}
+
+fn checked_sites(common: &CompileArgs) -> Result<Vec<(Target, Compilation)>, String> {
+    let check = |target: Target| {
+        options::check(&target.disk, &target, common).map(|done| (target, done.compilation))
+    };
+    all_sites()?.into_iter().map(check).collect()
+}
+
+/// The project's directory in the repository, and the parameter files of this review.
+fn project_name(common: &CompileArgs) -> String {
+    let here = std::env::current_dir().unwrap_or_default();
+    let root = here.ancestors().find(|dir| dir.join("aic.toml").is_file()).unwrap_or(&here);
+    let files = common.params.iter().map(|file| in_repository(file));
+    let names = Vec::from_iter(std::iter::once(in_repository(root)).chain(files));
+    names.join(" ").trim().to_owned()
+}
+
+/// The checks of a site, and its changes.
+fn site_steps(
+    target: &Target,
+    c: &Compilation,
+    arguments: &Arguments,
+    allowed: &[Allowance],
+    common: &CompileArgs,
+) -> [Step; 2] {
+    let (entry, passes) = (&target.entry, !fails(c, common));
+    let mut checks = Step::new(format!("Checks of {entry}"), Verdict::of(passes), verdict(c));
+    let title = format!("Changes to {entry}");
+    let mut listed = Vec::from_iter(c.diagnostics.iter().filter(|d| d.severity > Severity::Advice));
+    let sides = Sides::since(&arguments.base, Some(target.disk.root.join(entry)));
+    let mut compare = || {
+        let (old, new) = sides.read(common)?.pop().flatten().ok_or("the design has errors")?;
+        let added = listed.iter().filter(|d| !is_known(d, &old)).count();
+        checks.summary += &if added > 0 { format!(" ({added} new)") } else { String::new() };
+        listed.retain(|d| !passes || !is_known(d, &old));
+        let changes = Changes::between(&old, &new, &arguments.helm, allowed, common)?;
+        let is_accepted = changes.passes() && !changes.design.losses.is_empty();
+        let summary = changes.design.headline() + if is_accepted { " (accepted)" } else { "" };
+        let verdict = match changes.passes() {
+            true if old.has_errors => Verdict::NotChecked,
+            passes => Verdict::of(passes),
+        };
+
+        let step = Step::new(&title, verdict, summary);
+        Ok(Step {
+            details: changes.remarks().join("\n"),
+            findings: changes.findings(&new),
+            changes: Some(changes.design),
+            ..step
+        })
+    };
+    let changes = match c.has_errors() {
+        true => Step::new(&title, Verdict::NotChecked, "the design has errors"),
+        false => compare().unwrap_or_else(|message| Step::broken(&title, message)),
+    };
+    listed.order_by_key(|d| std::cmp::Reverse(d.severity));
+    checks.details = listed.iter().map(|d| diagnostic_line(d, target, c)).collect();
+    [checks, changes]
+}
+
+fn diagnostic_line(d: &Diagnostic, target: &Target, c: &Compilation) -> String {
+    let place = d.span().map_or(String::new(), |span| {
+        let line = c.sources.position(span.file, span.start).line;
+        let (root, name) = (in_repository(&target.disk.root), &c.sources.get(span.file).name);
+        format!("{}:{line}: ", format!("{root}/{name}").trim_start_matches('/'))
+    });
+    format!("{place}{}[{}]: {}\n", d.severity.as_str(), d.code, d.message)
+}
+
+fn removed_sites(base: &str, allowed: &[Allowance]) -> Vec<Step> {
+    let step = |mut removed: super::accept::Accepted| {
+        let refusal = refused_removal(&mut removed, allowed);
+        let site = &removed.site;
+        let verdict = Verdict::of(refusal.is_none());
+        let step = Step::new(format!("Changes to {site}"), verdict, "The site is removed");
+        Step { details: refusal.unwrap_or_default(), ..step }
+    };
+    match Sides::since(base, None).removed_sites() {
+        Ok(sites) => sites.into_iter().map(step).collect(),
+        Err(message) => vec![Step::broken("Sites", message)],
+    }
+}
+
+/// A project that has the bundle of one site must have all of them.
+fn bundles(sites: &mut [(Target, Compilation)]) -> Vec<Step> {
+    if !sites.iter().any(|(target, _)| target.out.join(".aic-files").is_file()) {
+        return Vec::new();
+    }
+    let step = |(target, c): &mut (Target, Compilation)| {
+        let title = format!("Bundle of {}", target.entry);
+        if c.has_errors() {
+            return Step::new(title, Verdict::NotChecked, "the design has errors");
+        }
+        match build::outdated_bundle(target, c) {
+            Ok(None) => Step::new(title, Verdict::Passed, "up to date"),
+            Ok(Some(details)) => {
+                Step { details, ..Step::new(title, Verdict::Failed, "out of date") }
+            }
+            Err(message) => Step::broken(title, message),
+        }
+    };
+    sites.iter_mut().map(step).collect()
+}
+
+fn tests(arguments: &Arguments, common: &CompileArgs) -> Option<Step> {
+    let outcomes = match test::outcomes(None, false, arguments.junit.as_deref(), common) {
+        Ok(outcomes) => Some(outcomes).filter(|outcomes| !outcomes.is_empty())?,
+        Err(message) => return Some(Step::broken("Tests", message)),
+    };
+    let failed =
+        outcomes.iter().filter_map(|o| Some(format!("{}: {}", o.name, o.failure.as_ref()?)));
+    let failed = Vec::from_iter(failed);
+    let summary = format!("{}, {} failed", count_of(outcomes.len(), "test"), failed.len());
+    let step = Step::new("Tests", Verdict::of(failed.is_empty()), summary);
+    Some(Step { details: failed.join("\n"), ..step })
+}

@@ -1,0 +1,150 @@
+//! `aic review --init`: creates the files that review a project's pull requests.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use serde_json::json;
+
+use crate::app::cli::annotations::{in_repository, repository_of};
+use crate::app::cli::{CompileArgs, options, print_line};
+use crate::generate::project::{self, Target};
+use crate::support::base::Severity;
+use crate::support::base::escape::shell_word;
+
+/// A pull request can read only the caches of the default branch, so that branch compiles `aic`.
+const COMPILING_EVENTS: &str = "[pull_request, push]";
+
+pub fn run(source: &str, common: &CompileArgs) -> Result<i32, String> {
+    let sites = project::targets(None)?;
+    let root = &sites[0].disk.root;
+    let repository = repository_of(root)
+        .ok_or("the project is not in a Git repository; run `git init` first")?;
+    let directory = in_repository(root);
+    if [source, &directory].iter().any(|text| text.contains("${{") || text.contains('\n')) {
+        return Err(
+            "a workflow cannot contain a source or directory with `${{` or a line break".into()
+        );
+    }
+    let suffix = if directory.is_empty() { String::new() } else { format!("-{directory}") };
+    let name = format!("aic{}", suffix.replace(|c: char| !c.is_alphanumeric() && c != '_', "-"));
+    let workflow = include_str!("workflow.yml")
+        .replace("@NAME@", &quoted(&name))
+        .replace("@DIRECTORY@", &quoted(if directory.is_empty() { "." } else { &directory }))
+        .replace(
+            "@EVENTS@",
+            if source.contains(".whl") { "pull_request" } else { COMPILING_EVENTS },
+        )
+        .replace("@INSTALL@", &installation(source, &repository)?);
+    let mut files = vec![
+        (repository.join(format!(".github/workflows/{name}.yml")), workflow),
+        (
+            repository.join(".github/aic-comment.sh"),
+            include_str!("../../../../integrations/comment").into(),
+        ),
+        (repository.join(".pre-commit-config.yaml"), hooks(&name, &directory, &sites)),
+        (root.join(".gitattributes"), attributes(&sites)),
+    ];
+    for site in &sites {
+        files.push(first_test(site, common)?);
+    }
+    files.iter().try_for_each(|(file, text)| create(file, text)).map(|()| 0)
+}
+
+/// A string for YAML and TOML.
+fn quoted(text: &str) -> String {
+    json!(text).to_string()
+}
+
+fn installation(source: &str, repository: &Path) -> Result<String, String> {
+    let (url, reference) = source.split_once('#').unwrap_or((source, "HEAD"));
+    let address = url::Url::parse(url).ok().filter(|_| url.contains("://"));
+    if address.as_ref().is_some_and(|address| address.password().is_some()) {
+        return Err("the source contains a password, which the workflow would publish".into());
+    }
+    let wheel = |source: &str| Ok(include_str!("wheel.yml").replace("@SOURCE@", &quoted(source)));
+    match (address.is_some(), url.ends_with(".whl")) {
+        (true, true) => wheel(source),
+        (true, false) => Ok(include_str!("git.yml")
+            .replace("@REF@", &quoted(reference))
+            .replace("@SOURCE@", &quoted(url))),
+        (false, true) if repository_of(url.as_ref()).as_deref() == Some(repository) => {
+            wheel(&format!("./{}", in_repository(url.as_ref())))
+        }
+        (false, true) => Err(format!(
+            "the workflow cannot read `{source}`; commit the wheel to this repository, or pass \
+                its URL"
+        )),
+        (false, false) => Err(format!(
+            "`{source}` is neither a wheel nor a Git URL; a URL starts with `https://` or \
+            `ssh://`"
+        )),
+    }
+}
+
+fn hooks(name: &str, directory: &str, sites: &[Target]) -> String {
+    let has_bundle = sites.iter().any(|site| site.out.join(".aic-files").is_file());
+    let (aic, files) = match directory {
+        "" => ("aic".to_owned(), String::new()),
+        _ => {
+            (format!("aic -C {}", shell_word(directory)), format!("^{}/", regex::escape(directory)))
+        }
+    };
+    let hook = |id: &str, entry: &str, files: &str| {
+        let [entry, files] = [entry, files].map(quoted);
+        format!(
+            "      - id: {name}-{id}\n        name: {entry}\n        entry: {entry}\n        \
+            language: system\n        files: {files}\n"
+        )
+    };
+    let commands = [("check", "check"), ("test", "test"), ("bundle", "build --check")];
+    let whole =
+        commands.iter().filter(|(id, _)| has_bundle || *id != "bundle").map(|(id, command)| {
+            hook(id, &format!("{aic} {command}"), &files) + "        pass_filenames: false\n"
+        });
+    let format = hook("fmt", "aic fmt", &format!("{files}.*\\.aic$"));
+    format!("repos:\n  - repo: local\n    hooks:\n{format}{}", whole.collect::<String>())
+}
+
+fn attributes(sites: &[Target]) -> String {
+    let bundles =
+        sites.iter().map(|site| site.out.strip_prefix(&site.disk.root).unwrap_or(&site.out));
+    let lines = bundles.chain([Path::new("tests/snapshots")]).map(|folder| {
+        let pattern = folder.to_string_lossy().replace('\\', "/").replace(' ', "[[:space:]]");
+        format!("{pattern}/** linguist-generated -text\n")
+    });
+    let comment = "# Pull requests collapse generated files, and Git keeps their line endings.\n";
+    let acceptances = "# Branches add their lines without a conflict.\naic.accept merge=union\n";
+    comment.to_owned() + &lines.collect::<String>() + acceptances
+}
+
+/// A test that fails if the site loses GPUs or gets another kind of warning.
+fn first_test(site: &Target, common: &CompileArgs) -> Result<(PathBuf, String), String> {
+    let c = options::check(&site.disk, site, common)?.compilation;
+    if c.has_errors() {
+        return Err(format!("{} has errors; run `aic check`, and fix them first", site.entry));
+    }
+    let warnings = c.diagnostics.iter().filter(|d| d.severity == Severity::Warning);
+    let expected = BTreeSet::from_iter(warnings.map(|d| d.code));
+    let gpus: usize = c.design.hosts.iter().map(|host| host.system.gpus().count()).sum();
+    let text = format!(
+        "design = {}\n\n[[case]]\nname = \"keeps its GPUs and gets no new warning\"\n\
+        assert = [\"sum(all.hosts.gpus) >= {gpus}\"]\nexpect = {}\n",
+        quoted(&site.entry),
+        json!(expected)
+    );
+    Ok((site.disk.root.join(format!("tests/{}.toml", site.site.replace('/', "-"))), text))
+}
+
+fn create(file: &Path, text: &str) -> Result<(), String> {
+    let message = match std::fs::symlink_metadata(file) {
+        Err(_) => crate::support::disk::replace(file, text)
+            .map(|()| format!("created {}", in_repository(file)))?,
+        Ok(_) if crate::support::disk::read(file).is_ok_and(|old| old == text) => return Ok(()),
+        Ok(_) if file.ends_with(".gitattributes") || file.ends_with(".pre-commit-config.yaml") => {
+            let lines = text.trim_start_matches("repos:\n");
+            format!("kept {}; add these lines if it lacks them:\n{lines}", in_repository(file))
+        }
+        Ok(_) => format!("kept {}", in_repository(file)),
+    };
+    print_line(&message).map(drop)
+}

@@ -1,0 +1,50 @@
+//! The overview page of a design: totals, hosts with their addresses, and diagrams.
+
+use super::{Links, Page};
+use crate::generate::Compilation;
+use crate::generate::picture::{fabric, gateway, rack};
+use crate::language::design::{Host, HostId};
+use crate::support::base::names::count_of;
+
+/// The maximum number of hosts to list. The tables in the bundle list all hosts.
+const MAX_LISTED: usize = 200;
+
+pub(super) fn page(c: &Compilation, links: &Links) -> Page {
+    let d = &c.design;
+    let gpus = d
+        .hosts
+        .iter()
+        .filter(|host| host.machine.is_none())
+        .map(|host| host.system.gpus().count())
+        .sum();
+    let totals = [
+        (d.hosts.len(), "host"),
+        (gpus, "GPU"),
+        (d.racks.len(), "rack"),
+        (c.topology.links.len(), "link"),
+    ];
+    let rows: String =
+        d.hosts.with_ids().take(MAX_LISTED).map(|(id, host)| row(c, id, host)).collect();
+    let text = format!(
+        "# {}\n\n{}.\n\n| host | system | pool | address |\n|---|---|---|---|\n{rows}{}",
+        d.cluster.name,
+        totals.map(|(n, noun)| count_of(n, noun)).join(", "),
+        if d.hosts.len() > MAX_LISTED { "| … | | | |\n" } else { "" },
+    );
+    let mut page = Page::new("This design", "overview.html".into(), "Overview", &text, links);
+    let fabrics = d.fabrics.ids().into_iter().filter_map(|id| fabric::draw(c, id));
+    let racks = (1..MAX_LISTED).contains(&d.racks.len()).then(|| rack::draw_all(c));
+    let pictures =
+        fabrics.chain(d.gateways.iter().map(|gateway| gateway::draw(d, gateway))).chain(racks);
+    page.body.extend(
+        pictures.map(|picture| format!("<div style=\"overflow-x:auto\">{}</div>\n", picture.svg())),
+    );
+    page
+}
+
+fn row(c: &Compilation, id: HostId, host: &Host) -> String {
+    let pool = c.nodes.pool_of_host[id].map_or("", |pool| &c.design.pools[pool].name);
+    let address =
+        c.topology.node_address(&c.design, id).map_or_else(String::new, |ip| ip.to_string());
+    format!("| {} | {} | {pool} | {address} |\n", host.name, host.system.name)
+}

@@ -1,0 +1,316 @@
+//! Completion, hover and definitions for the names that the type checker does not resolve: add-ons,
+//! modules, rules, paths, versions, patch targets and the keys of Helm values and patches.
+
+use std::ops::Range;
+use std::path::Path;
+
+use gen_lsp_types as lsp;
+use serde_json::Value;
+
+use super::positions::{edit, offset, text_range};
+use super::programs::name_in;
+use super::{Server, diagnostics, document, markdown, outline, uri};
+use crate::generate::Compilation;
+use crate::generate::lower::{self, Content};
+use crate::language::syntax::is_word_char;
+use crate::language::syntax::lexer::{Kind, Token, tokens};
+use crate::rules;
+use crate::support::base::compact::map_of;
+use crate::support::base::names::matches;
+use crate::support::base::{Changed, FileId, Span};
+use crate::support::versions;
+
+/// What a name refers to.
+enum Subject<'a> {
+    Addon,
+    Module,
+    Rule,
+    Path,
+    Kubernetes,
+    Driver,
+    /// The version of this add-on.
+    ChartVersion(&'a str),
+    PatchTarget,
+    /// The add-on, and the keys above the cursor.
+    HelmKey(&'a str, Vec<&'a str>),
+    /// The target, and the keys above the cursor.
+    PatchKey(&'a str, Vec<&'a str>),
+}
+
+/// The name at the cursor.
+struct Slot<'a> {
+    subject: Subject<'a>,
+    text: &'a str,
+    range: Range<usize>,
+}
+
+/// A possible name, its description and its definition.
+type Candidate = (String, String, Option<lsp::Location>);
+
+/// The tokens of the unfinished item at each level of braces, and the last patch target.
+fn open_items<'a>(before: &[Token<'a>]) -> (Vec<Vec<&'a str>>, &'a str) {
+    let (mut stack, mut lists, mut target) = (vec![Vec::new()], 0, "");
+    for token in before.iter().filter(|token| token.kind != Kind::Comment) {
+        let depth = stack.len();
+        let item = &mut stack[depth - 1];
+        match token.text {
+            "{" => stack.push(Vec::new()),
+            "}" if depth > 1 => drop(stack.pop()),
+            _ if lists == 0 && (token.kind == Kind::Newline || token.text == ",") => item.clear(),
+            text => {
+                lists = 0.max(lists + i32::from(text == "[") - i32::from(text == "]"));
+                if item[..] == ["target", "="] {
+                    target = text.trim_matches('"');
+                }
+                item.push(text);
+            }
+        }
+    }
+    (stack, target)
+}
+
+impl<'a> Slot<'a> {
+    fn at(text: &'a str, at: usize) -> Option<Self> {
+        let before = tokens(&text[..at]);
+        let last = before.last().filter(|token| text[..at].ends_with(token.text));
+        let is_open =
+            |t: &&Token| t.kind == Kind::Text && (t.text.len() < 2 || !t.text.ends_with('"'));
+        if last.is_some_and(|token| token.kind == Kind::Comment) {
+            return None;
+        }
+        if let Some(string) = last.filter(is_open) {
+            let end = text[at..].find(['"', '\n']).map_or(text.len(), |end| at + end);
+            let (stack, _) = open_items(&before[..before.len() - 1]);
+            return Some(Self {
+                subject: of_string(&stack)?,
+                text,
+                range: at + 1 - string.text.len()..end,
+            });
+        }
+        let is_part = |c: char| is_word_char(c) || c == '-' || c == '.';
+        let start = text[..at].trim_end_matches(is_part).len();
+        let end = text.len() - text[at..].trim_start_matches(is_part).len();
+        let (stack, target) = open_items(&tokens(&text[..start]));
+        let subject = match stack.last()?[..] {
+            ["addon"] => Subject::Addon,
+            ["use"] if !text[start..at].starts_with("std.") => Subject::Module,
+            ["@", "allow", "("] | ["@allow", "("] => Subject::Rule,
+            [] => of_key(&stack, target)?,
+            _ => return None,
+        };
+        Some(Self { subject, text, range: start..end })
+    }
+
+    fn word(&self) -> &'a str {
+        self.text[self.range.clone()].trim_end_matches('.')
+    }
+
+    fn lsp_range(&self) -> lsp::Range {
+        let Range { start, end } = self.range;
+        text_range(
+            self.text,
+            Span { file: FileId::default(), start: start as u32, end: end as u32 },
+        )
+    }
+
+    /// The site with the declaration at the cursor blanked, because that may be incomplete.
+    fn compiled(&self, server: &Server, path: &Path) -> Option<(Compilation, std::path::PathBuf)> {
+        let program = server.programs.iter().find(|program| program.file(path).is_some())?;
+        let items = outline::items(self.text);
+        let span = outline::items_around(&items, self.range.start as u32).first()?.span;
+        let mut text = self.text.to_owned();
+        let range = span.start as usize..span.end as usize;
+        let blank = text.get(range.clone())?.bytes().map(|b| if b == b'\n' { '\n' } else { ' ' });
+        text.replace_range(range, &blank.collect::<String>());
+        let texts = map_of([(name_in(&program.root, path), text)]);
+        let c = server
+            .compile_edited(&Changed { rest: &server.overlay(&program.root), texts }, program);
+        (!c.has_errors()).then(|| (c, program.root.clone()))
+    }
+
+    fn candidates(&self, server: &Server, path: &Path) -> Vec<Candidate> {
+        let plain = |name: &str, doc: String| (name.to_owned(), doc, None);
+        let root = server.entries(path).0;
+        let charts = versions::CHARTS.iter().map(|chart| (chart.name.replace('-', "_"), chart));
+        match &self.subject {
+            Subject::Addon => charts
+                .map(|(name, c)| {
+                    plain(
+                        &name,
+                        format!(
+                            "Built-in add-on: chart `{}` {}, namespace `{}`",
+                            c.chart, c.version, c.namespace
+                        ),
+                    )
+                })
+                .collect(),
+            Subject::ChartVersion(addon) => {
+                let own = charts.filter(|(name, _)| name == addon);
+                own.map(|(_, chart)| plain(chart.version, "The tested version".into())).collect()
+            }
+            Subject::Kubernetes => versions::KUBERNETES
+                .iter()
+                .map(|v| plain(v.minor, format!("Kubernetes {}", v.patch)))
+                .collect(),
+            Subject::Driver => versions::DRIVERS
+                .iter()
+                .map(|(branch, full)| plain(branch, format!("NVIDIA driver {full}")))
+                .collect(),
+            Subject::Rule => rule_names(self.word()),
+            Subject::Path => files(&root, self.word().rsplit_once('/').map_or("", |(dir, _)| dir)),
+            Subject::Module => {
+                let folder =
+                    self.text[self.range.clone()].rsplit_once('.').map_or("", |(dir, _)| dir);
+                let mut all = files(&root, &folder.replace('.', "/"));
+                all.retain(|(name, ..)| {
+                    name.ends_with('/') || name.ends_with(".aic") && root.join(name) != path
+                });
+                let modules = all.iter().map(|(name, ..)| {
+                    plain(&name.trim_end_matches(".aic").replace('/', "."), name.clone())
+                });
+                modules.chain([plain("std", "The standard library".into())]).collect()
+            }
+            Subject::HelmKey(addon, keys) => {
+                let all =
+                    self.compiled(server, path).map(|(c, _)| c.addons.releases).unwrap_or_default();
+                let own =
+                    all.iter().filter(|release| release.chart.name.replace('-', "_") == *addon);
+                own.flat_map(|release| keys_below(&release.values, keys)).collect()
+            }
+            Subject::PatchTarget | Subject::PatchKey(..) => self
+                .compiled(server, path)
+                .map_or(Vec::new(), |(c, root)| self.generated(&c, &root)),
+        }
+    }
+
+    /// The generated documents, or the keys of those that a patch selects.
+    fn generated(&self, c: &Compilation, root: &Path) -> Vec<Candidate> {
+        let mut out = Vec::new();
+        for (file, content) in lower::unmirrored(c).files {
+            let Content::Documents(documents) = content else { continue };
+            for document in documents {
+                let names = lower::patches::names(&file, &document.value);
+                if let Subject::PatchKey(target, keys) = &self.subject {
+                    let is_selected = names.iter().any(|name| matches(target, name));
+                    out.extend(keys_below(&document.value, keys).filter(|_| is_selected));
+                    continue;
+                }
+                let source = uri(&root.join(&c.sources.get(document.span.file).name));
+                let at =
+                    lsp::Location::new(source, super::positions::range(&c.sources, document.span));
+                let doc = format!("Generated in `{file}` from `{}`", document.source);
+                out.extend(names.into_iter().map(|name| (name, doc.clone(), Some(at.clone()))));
+            }
+        }
+        out
+    }
+}
+
+fn of_string<'a>(stack: &[Vec<&'a str>]) -> Option<Subject<'a>> {
+    let [.., block, item] = stack else { return None };
+    Some(match (*block.first()?, *item.first()?) {
+        ("cluster", "kubernetes") => Subject::Kubernetes,
+        ("gpu", "driver") => Subject::Driver,
+        ("addon", "version") => Subject::ChartVersion(block.get(1)?),
+        ("patch", "target") => Subject::PatchTarget,
+        ("addon", "chart" | "values_files") | ("model", "config") | ("workload", "files") => {
+            Subject::Path
+        }
+        (_, "file" | "inventory" | "cabling") => Subject::Path,
+        _ => return None,
+    })
+}
+
+fn of_key<'a>(stack: &[Vec<&'a str>], target: &'a str) -> Option<Subject<'a>> {
+    let heads =
+        stack[..stack.len() - 1].iter().map(|item| item.first().map(|key| key.trim_matches('"')));
+    let heads: Vec<&str> = heads.collect::<Option<_>>()?;
+    let at = heads
+        .windows(2)
+        .position(|pair| matches!(pair, ["addon", "values"] | ["patch", "merge"]))?;
+    let keys = heads[at + 2..].to_vec();
+    Some(match heads[at] {
+        "addon" => Subject::HelmKey(stack[at].get(1)?, keys),
+        _ => Subject::PatchKey(target, keys),
+    })
+}
+
+fn keys_below<'a>(value: &'a Value, keys: &[&str]) -> impl Iterator<Item = Candidate> + use<'a> {
+    let entries =
+        keys.iter().fold(value, |value, key| &value[key]).as_object().into_iter().flatten();
+    entries.map(|(key, value)| {
+        let name = if key.chars().all(is_word_char) { key.clone() } else { format!("{key:?}") };
+        (name, format!("Generated value:\n```json\n{value:#}\n```"), None)
+    })
+}
+
+/// Only the rule that is named `word` gets a definition, because its page is written to disk.
+fn rule_names(word: &str) -> Vec<Candidate> {
+    let names = rules::all().flat_map(|rule| {
+        let checks = rule.checks.iter().map(|check| (check.name, check.summary));
+        let code = (word == rule.code).then_some((rule.code, rule.summary));
+        checks.chain(code).chain([(rule.name, rule.summary)]).map(|(name, summary)| {
+            let page = (name == word).then(|| diagnostics::rule_page_uri(rule.code)).flatten();
+            let page = page.map(|page| lsp::Location::new(page, Default::default()));
+            (name.to_owned(), format!("{}: {summary}", rule.code), page)
+        })
+    });
+    names.collect()
+}
+
+/// The entries of a project directory. The name of a directory ends with a slash.
+fn files(root: &Path, folder: &str) -> Vec<Candidate> {
+    let entries = std::fs::read_dir(root.join(folder.trim_start_matches('/')))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let visible = entries.filter(|entry| !entry.file_name().to_string_lossy().starts_with('.'));
+    let prefix = if folder.is_empty() { String::new() } else { format!("{folder}/") };
+    let candidate = |entry: std::fs::DirEntry| {
+        let (name, path) = (prefix.clone() + &entry.file_name().to_string_lossy(), entry.path());
+        if path.is_dir() {
+            return (name + "/", "Directory".into(), None);
+        }
+        let size = format!("File of {} bytes", entry.metadata().map_or(0, |file| file.len()));
+        (name, size, Some(lsp::Location::new(uri(&path), Default::default())))
+    };
+    visible.map(candidate).collect()
+}
+
+/// Returns `None` if the cursor is not on such a name.
+pub fn complete(
+    server: &Server,
+    path: &Path,
+    text: &str,
+    at: usize,
+) -> Option<Vec<lsp::CompletionItem>> {
+    let slot = Slot::at(text, at)?;
+    let all = map_of(slot.candidates(server, path).into_iter().map(|c| (c.0, c.1)));
+    let items = all.into_iter().map(|(label, doc)| lsp::CompletionItem {
+        text_edit: Some(edit(slot.lsp_range(), &label).into()),
+        documentation: Some(markdown(doc).into()),
+        kind: Some(lsp::CompletionItemKind::Value),
+        label,
+        ..Default::default()
+    });
+    Some(items.collect())
+}
+
+fn named(server: &Server, params: &Value) -> Option<(Candidate, lsp::Range)> {
+    let (text, path) = server.text(params).zip(document(params))?;
+    let slot = Slot::at(&text, offset(&text, &params["position"]) as usize)?;
+    let found = slot
+        .candidates(server, &path)
+        .into_iter()
+        .find(|(name, ..)| name == slot.word() || matches(slot.word(), name));
+    Some((found?, slot.lsp_range()))
+}
+
+pub fn hover(server: &Server, params: &Value) -> Option<lsp::Hover> {
+    let ((_, doc, _), range) = named(server, params)?;
+    Some(lsp::Hover::new(markdown(doc).into(), Some(range)))
+}
+
+pub fn definition(server: &Server, params: &Value) -> Option<lsp::Location> {
+    named(server, params)?.0.2
+}

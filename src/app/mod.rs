@@ -1,0 +1,15 @@
+//! The programs that people use.
+//!
+//! - In: arguments, standard input, Git revisions and the requests of editors.
+//! - Out: terminal output, exit codes, editor responses and the offline manual.
+//! - Not here: facts about clusters, which belong in an earlier part.
+
+#[cfg(not(target_arch = "wasm32"))]
+pub mod cli;
+pub(crate) mod compat;
+pub mod docgen;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) mod inputs;
+pub mod lsp;
+#[cfg(not(target_arch = "wasm32"))]
+pub mod revision;

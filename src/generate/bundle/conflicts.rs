@@ -1,0 +1,94 @@
+//! Finds what stands in the way of a bundle, before anything is written.
+#![allow(clippy::disallowed_methods, reason = "this module inspects the output directory")]
+
+use std::collections::BTreeSet;
+use std::io;
+use std::path::Path;
+
+use super::write::{INDEX, all_folders, path_error};
+use super::{File, Files};
+use crate::generate::Compilation;
+
+/// Fails if writing `files` would harm anything except the `owned` files of earlier builds.
+pub(super) fn check(
+    dir: &Path,
+    files: &Files,
+    owned: &BTreeSet<String>,
+    c: &Compilation,
+) -> Result<(), String> {
+    for folder in all_folders(files) {
+        check_folder_conflict(&dir.join(folder))?;
+    }
+    check_file_conflicts(dir, files, owned, c)
+}
+
+/// Fails if a bundle directory already exists as a file or symlink. Following a symlink could
+/// overwrite files outside the bundle.
+fn check_folder_conflict(folder: &Path) -> Result<(), String> {
+    let Ok(metadata) = folder.symlink_metadata() else { return Ok(()) };
+    if metadata.is_symlink() {
+        let target = std::fs::read_link(folder).unwrap_or_default();
+        return Err(format!(
+            "{} is a symlink to {}, but the bundle needs a real directory; remove the symlink, or \
+            choose another directory with `-o`",
+            folder.display(),
+            target.display()
+        ));
+    }
+    if !metadata.is_dir() {
+        return Err(format!(
+            "{} is a file, but the bundle needs a directory at this path; move the file, or choose \
+            another directory with `-o`",
+            folder.display()
+        ));
+    }
+    Ok(())
+}
+
+/// Fails if the bundle would overwrite a file that aic did not write.
+fn check_file_conflicts(
+    dir: &Path,
+    files: &Files,
+    owned: &BTreeSet<String>,
+    c: &Compilation,
+) -> Result<(), String> {
+    for (path, file) in files {
+        let target = dir.join(path);
+        let Ok(metadata) = target.symlink_metadata() else { continue };
+        if metadata.is_symlink() {
+            return Err(format!(
+                "{} is a symlink, but the bundle needs a regular file; remove the symlink, or \
+                choose another directory with `-o`",
+                target.display()
+            ));
+        }
+        if !owned.contains(path)
+            && !has_content(&target, file, c).map_err(|e| path_error(&target, &e))?
+        {
+            return Err(foreign_file_error(dir, &target));
+        }
+    }
+    Ok(())
+}
+
+fn foreign_file_error(dir: &Path, target: &Path) -> String {
+    if dir.join("aic.map.json").exists() && !dir.join(INDEX).exists() {
+        let dir = dir.display();
+        return format!(
+            "the bundle in {dir} is missing {INDEX}, which lists the files that aic may overwrite; \
+            copy that file too (use `cp -r` on the directory), or choose another directory with \
+            `-o`"
+        );
+    }
+    format!(
+        "{} exists and was not written by aic; move the file, or choose another directory with \
+        `-o`",
+        target.display()
+    )
+}
+
+pub(super) fn has_content(target: &Path, file: &File, c: &Compilation) -> io::Result<bool> {
+    let mut generated = Vec::new();
+    file.write_to(c, &mut generated)?;
+    Ok(std::fs::read(target)? == generated)
+}

@@ -1,0 +1,499 @@
+//! Writes a bundle to disk. All changed files are written to temporary files and then renamed.
+//! Stale files from earlier builds are removed, and unrelated files are left alone. If a build is
+//! killed, the next build uses the index to clean up. An unchanged bundle causes no writes.
+#![allow(clippy::disallowed_methods, reason = "this module writes the bundle to disk")]
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Write};
+use std::path::{Component, Path};
+use std::time::Duration;
+
+use super::stage::{Staged, stage};
+use super::state::{State, back_up};
+use super::{Files, Part, conflicts};
+use crate::generate::Compilation;
+use crate::support::base::parallel;
+use crate::support::disk::{exchange, temporary};
+
+/// The index file, which lists the files that aic wrote.
+pub const INDEX: &str = ".aic-files";
+
+/// File counts from writing a bundle.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Written {
+    /// Files that are new or changed.
+    pub changed: usize,
+    /// Files that were already up to date.
+    pub unchanged: usize,
+    /// Files of an earlier build that were removed.
+    pub removed: usize,
+}
+
+/// Writes the files of a bundle into `dir`.
+///
+/// # Errors
+/// Fails before writing if a path conflicts with a file that aic did not write, or if waiting for
+/// another build times out. Also fails on I/O errors.
+pub fn write(dir: &Path, files: &Files, c: &Compilation) -> Result<Written, String> {
+    write_part(dir, files, &Part::default(), c)
+}
+
+/// Writes part of a bundle. All other files and their index entries are preserved.
+///
+/// # Errors
+/// Fails in the same cases as writing a whole bundle.
+pub fn write_part(
+    dir: &Path,
+    files: &Files,
+    part: &Part,
+    c: &Compilation,
+) -> Result<Written, String> {
+    write_and_warn(dir, files, part, c, |_| Ok(()), |_| {})
+}
+
+/// Like [`write_part`]. Calls `before_replace` with the paths of the changed and stale files while
+/// the previous bundle is still on disk. Calls `warn` if edited files had to be backed up.
+pub(crate) fn write_and_warn(
+    dir: &Path,
+    files: &Files,
+    part: &Part,
+    c: &Compilation,
+    before_replace: impl FnOnce(&[&str]) -> Result<(), String>,
+    warn: impl Fn(String),
+) -> Result<Written, String> {
+    let _lock = open_directory(dir)?;
+    let mut index = Index::read(dir);
+    conflicts::check(dir, files, &index.paths, c)?;
+
+    // Write the index first, so that the next build can identify our files after a crash.
+    let owned = index.paths.clone();
+    index.paths.extend(files.keys().cloned());
+    index.write(dir)?;
+    remove_temporaries(dir, index.paths.iter());
+
+    let is_stale = |path: &&str| part.has(path) && !files.contains_key(*path) && *path != INDEX;
+    let stale = Vec::from_iter(owned.iter().map(String::as_str).filter(is_stale));
+    let mut state = State::read(dir);
+    let previous = Previous { owned: &owned, stale: &stale, state: &state };
+
+    let staged = replace_files(dir, files, &previous, c, before_replace, warn)
+        .inspect_err(|_| remove_temporaries(dir, files.keys()))?;
+    let removed = remove_stale(dir, &stale, &mut index);
+
+    // The new files are in place, so record them even if a stale file could not be removed.
+    index.write(dir)?;
+    state.record(dir, &staged, c);
+    state.write(dir).map_err(|e| path_error(dir, &e))?;
+
+    let changed = staged.values().filter(|file| file.is_changed).count();
+    Ok(Written { changed, unchanged: files.len() - changed, removed: removed? })
+}
+
+/// The content of [`INDEX`].
+struct Index {
+    paths: BTreeSet<String>,
+    on_disk: String,
+}
+
+impl Index {
+    fn read(dir: &Path) -> Self {
+        let on_disk = std::fs::read_to_string(dir.join(INDEX)).unwrap_or_default();
+        let paths = on_disk.lines().filter(|path| is_inside(path)).map(str::to_owned).collect();
+        Self { paths, on_disk }
+    }
+
+    /// Writes the file, unless it is up to date.
+    fn write(&mut self, dir: &Path) -> Result<(), String> {
+        let text = Vec::from_iter(self.paths.iter().map(String::as_str)).join("\n") + "\n";
+        if text == self.on_disk {
+            return Ok(());
+        }
+
+        // The index is the only record of which files are ours, so it must survive a power failure.
+        // The next build can regenerate all other files.
+        let write = |file: &mut std::fs::File| {
+            file.write_all(text.as_bytes())?;
+            file.sync_all()
+        };
+        exchange(&dir.join(INDEX), write).map_err(|e| path_error(dir, &e))?;
+        self.on_disk = text;
+        Ok(())
+    }
+}
+
+/// What earlier builds left in the directory.
+struct Previous<'a> {
+    /// The files that they wrote.
+    owned: &'a BTreeSet<String>,
+    /// Those of the files that this build no longer generates.
+    stale: &'a [&'a str],
+    state: &'a State,
+}
+
+/// Creates the directory if necessary, and locks it until the result is dropped.
+fn open_directory(dir: &Path) -> Result<std::fs::File, String> {
+    if dir.is_file() {
+        let dir = dir.display();
+        return Err(format!("{dir} is a file, but the output path must be a directory"));
+    }
+
+    std::fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
+    lock(dir)
+}
+
+/// Generates all files, backs up edits, and only then renames the changed files into place.
+fn replace_files<'a>(
+    dir: &Path,
+    files: &'a Files,
+    previous: &Previous,
+    c: &Compilation,
+    before_replace: impl FnOnce(&[&str]) -> Result<(), String>,
+    warn: impl Fn(String),
+) -> Result<BTreeMap<&'a str, Staged>, String> {
+    for folder in all_folders(files) {
+        let folder = dir.join(folder);
+        std::fs::create_dir_all(&folder).map_err(|e| path_error(&folder, &e))?;
+    }
+
+    let staged = stage_all(dir, files, c)?;
+    let changed = Vec::from_iter(staged.keys().copied().filter(|path| staged[path].is_changed));
+    let replaced = [&changed[..], previous.stale].concat();
+    before_replace(&replaced)?;
+
+    let ours = replaced.into_iter().filter(|path| previous.owned.contains(*path));
+    if let Some(warning) = back_up_edited(dir, previous.state, ours, &staged)? {
+        warn(warning);
+    }
+
+    for path in changed {
+        let target = dir.join(path);
+        std::fs::rename(temporary(&target), &target).map_err(|e| path_error(&target, &e))?;
+    }
+    Ok(staged)
+}
+
+/// Removes as many of the files as possible, and returns how many existed. A file that cannot be
+/// removed stays in the index, so that the next build tries again.
+fn remove_stale(dir: &Path, stale: &[&str], index: &mut Index) -> Result<usize, String> {
+    let mut removed = 0;
+    let mut failure = None;
+
+    for path in stale {
+        match remove(dir, path) {
+            Ok(existed) => {
+                removed += usize::from(existed);
+                index.paths.remove(*path);
+            }
+            Err(e) => failure = Some(format!("cannot remove {}", path_error(&dir.join(path), &e))),
+        }
+    }
+    failure.map_or(Ok(removed), Err)
+}
+
+/// Backs up the files among `paths` that were edited. Returns a warning if there are any.
+fn back_up_edited<'a>(
+    dir: &Path,
+    state: &State,
+    paths: impl Iterator<Item = &'a str>,
+    staged: &BTreeMap<&str, Staged>,
+) -> Result<Option<String>, String> {
+    let has_link = |path: &str| folders(path).chain([path]).any(|path| dir.join(path).is_symlink());
+    let is_edited = |path: &&str| {
+        !has_link(path) && state.is_edited(dir, path, staged.get(path).map(|file| file.checksum))
+    };
+    let mut edited: Vec<String> = paths.filter(is_edited).map(str::to_owned).collect();
+    if edited.is_empty() {
+        return Ok(None);
+    }
+    edited.sort();
+    let backup = back_up(dir, &edited)
+        .map_err(|error| format!("cannot back up edited files of {}: {error}", dir.display()))?;
+    let reason = if state.files.is_empty() {
+        "may have been edited (the bundle has no checksums)"
+    } else {
+        "were edited"
+    };
+    Ok(Some(format!(
+        "replacing generated files that {reason}: {}; copies are in {}",
+        crate::support::base::names::some_of(&edited),
+        backup.display()
+    )))
+}
+
+/// Returns whether an index entry is inside the bundle. Anyone can edit the index, so paths outside
+/// the bundle must be ignored.
+pub(super) fn is_inside(path: &str) -> bool {
+    !path.is_empty()
+        && Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
+}
+
+/// Removes temporary files left by a killed or failed build.
+fn remove_temporaries<'a>(dir: &Path, paths: impl Iterator<Item = &'a String>) {
+    for path in paths {
+        let path = temporary(&dir.join(path));
+        if path.symlink_metadata().is_ok() {
+            let _ = std::fs::remove_file(path);
+        }
+    }
+}
+
+/// Locks the directory until the result is dropped, so that concurrent builds do not mix their
+/// files. Waits for a running build to finish.
+fn lock(dir: &Path) -> Result<std::fs::File, String> {
+    let file = lock_file(dir).map_err(|e| path_error(dir, &e))?;
+    for _ in 0..1200 {
+        match file.try_lock() {
+            Err(std::fs::TryLockError::WouldBlock) => {
+                std::thread::sleep(Duration::from_millis(100))
+            }
+            // Some network file systems do not support locks.
+            Ok(()) | Err(std::fs::TryLockError::Error(_)) => return Ok(file),
+        }
+    }
+    Err(format!(
+        "another `aic build` has been writing to {} for two minutes; stop it, or choose another \
+        directory with `-o`",
+        dir.display()
+    ))
+}
+
+/// Opens the handle to lock. Only Unix can open the directory itself.
+fn lock_file(dir: &Path) -> io::Result<std::fs::File> {
+    if cfg!(unix) { std::fs::File::open(dir) } else { std::fs::File::create(dir.join(".aic-lock")) }
+}
+
+/// Returns the parent directories of a bundle path, outermost first.
+pub fn folders(path: &str) -> impl Iterator<Item = &str> + Clone {
+    path.match_indices('/').map(|(end, _)| &path[..end])
+}
+
+/// Returns the directories of a bundle, outermost first.
+pub(super) fn all_folders(files: &Files) -> BTreeSet<&str> {
+    files.keys().flat_map(|path| folders(path)).collect()
+}
+
+/// Removes a file and any parent directories that become empty. Returns whether the file existed.
+fn remove(dir: &Path, path: &str) -> std::io::Result<bool> {
+    if folders(path).any(|folder| dir.join(folder).is_symlink()) {
+        return Ok(false);
+    }
+    let removed = dir.join(path).symlink_metadata().is_ok_and(|entry| !entry.is_dir());
+    if removed {
+        std::fs::remove_file(dir.join(path))?;
+    }
+    let mut folders: Vec<&str> = folders(path).collect();
+    while folders.pop().is_some_and(|folder| std::fs::remove_dir(dir.join(folder)).is_ok()) {}
+    Ok(removed)
+}
+
+/// Generates all files, using one thread per CPU.
+fn stage_all<'a>(
+    dir: &Path,
+    files: &'a Files,
+    c: &Compilation,
+) -> Result<BTreeMap<&'a str, Staged>, String> {
+    let staged = parallel::each(&super::slowest_first(files), 2, |(path, file)| {
+        let target = dir.join(path);
+        Ok((*path, stage(&target, file, c).map_err(|e| path_error(&target, &e))?))
+    });
+    staged.into_iter().collect()
+}
+
+pub(super) fn path_error(path: &Path, error: &io::Error) -> String {
+    format!("{}: {error}", path.display())
+}
+
+/// Returns false if `target` is a script that is not executable.
+pub fn has_mode(target: &Path) -> bool {
+    #[cfg(unix)]
+    if is_script(target) {
+        use std::os::unix::fs::PermissionsExt as _;
+        return target
+            .metadata()
+            .is_ok_and(|metadata| metadata.permissions().mode() & 0o111 == 0o111);
+    }
+    let _ = target;
+    true
+}
+
+#[cfg(unix)]
+fn is_script(target: &Path) -> bool {
+    target.extension().is_some_and(|extension| extension == "sh")
+}
+
+/// Makes a script executable. Runs before the rename, so the final path always has the right mode.
+pub(super) fn set_mode(file: &std::fs::File, target: &Path) -> io::Result<()> {
+    #[cfg(unix)]
+    if is_script(target) {
+        use std::os::unix::fs::PermissionsExt as _;
+        file.set_permissions(std::fs::Permissions::from_mode(0o755))?;
+    }
+    let _ = (file, target);
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::generate::bundle::File;
+    use crate::generate::bundle::conflicts::has_content;
+
+    fn files(texts: &[(&str, &str)]) -> Files {
+        texts
+            .iter()
+            .map(|(path, text)| ((*path).to_owned(), File::Text((*text).to_owned())))
+            .collect()
+    }
+
+    fn empty_compilation() -> Compilation {
+        crate::generate::compile(
+            &BTreeMap::<String, String>::new(),
+            "none.aic",
+            crate::language::lang::Options::default(),
+        )
+    }
+
+    #[test]
+    fn keeps_foreign_files_and_removes_stale_files() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("mine.txt"), "mine").unwrap();
+        let c = empty_compilation();
+        assert_eq!(
+            write(dir.path(), &files(&[("a/old.yaml", "1"), ("same.yaml", "2")]), &c)
+                .unwrap()
+                .changed,
+            2
+        );
+        let written = write(dir.path(), &files(&[("same.yaml", "2")]), &c).unwrap();
+        assert_eq!((written.changed, written.unchanged, written.removed), (0, 1, 1));
+        assert!(!dir.path().join("a").exists(), "empty directories are removed");
+        assert_eq!(std::fs::read_to_string(dir.path().join("mine.txt")).unwrap(), "mine");
+        assert!(write(dir.path(), &files(&[("mine.txt", "ours"), ("new.yaml", "3")]), &c).is_err());
+        assert!(!dir.path().join("new.yaml").exists(), "a failed build writes nothing");
+    }
+
+    #[test]
+    fn index_paths_outside_bundle_are_ignored() {
+        let dir = tempfile::tempdir().unwrap();
+        let bundle = dir.path().join("bundle");
+        std::fs::create_dir(&bundle).unwrap();
+        std::fs::write(dir.path().join("outside"), "x").unwrap();
+        std::fs::write(bundle.join(INDEX), "../outside\n").unwrap();
+        write(&bundle, &files(&[("a", "1")]), &empty_compilation()).unwrap();
+        assert!(dir.path().join("outside").exists());
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn symlinks_are_reported_and_not_followed() {
+        let dir = tempfile::tempdir().unwrap();
+        let (bundle, other) = (dir.path().join("bundle"), dir.path().join("other"));
+        std::fs::create_dir_all(&other).unwrap();
+        std::fs::write(other.join("x.yaml"), "theirs").unwrap();
+        write(&bundle, &files(&[("hosts/x.yaml", "1")]), &empty_compilation()).unwrap();
+        std::fs::remove_dir_all(bundle.join("hosts")).unwrap();
+        std::os::unix::fs::symlink("../other", bundle.join("hosts")).unwrap();
+        assert!(
+            write(&bundle, &files(&[("hosts/x.yaml", "2")]), &empty_compilation())
+                .unwrap_err()
+                .contains("is a symlink to ../other")
+        );
+        // The old index lists `hosts/x.yaml`, which must not be removed through the symlink.
+        write(&bundle, &files(&[("a.yaml", "2")]), &empty_compilation()).unwrap();
+        assert_eq!(std::fs::read_to_string(other.join("x.yaml")).unwrap(), "theirs");
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn cleans_up_after_killed_build() {
+        use std::os::unix::fs::PermissionsExt as _;
+        let dir = tempfile::tempdir().unwrap();
+        let both = files(&[("a/run.sh", "1"), ("b.yaml", "2")]);
+        write(dir.path(), &both, &empty_compilation()).unwrap();
+        std::fs::write(dir.path().join("a/.run.sh.aic-new"), "ha").unwrap();
+        std::fs::set_permissions(
+            dir.path().join("a/run.sh"),
+            std::fs::Permissions::from_mode(0o644),
+        )
+        .unwrap();
+        assert_eq!(write(dir.path(), &both, &empty_compilation()).unwrap().changed, 1);
+        assert!(has_mode(&dir.path().join("a/run.sh")));
+        assert_eq!(std::fs::read_dir(dir.path().join("a")).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn failed_file_leaves_the_previous_bundle_unchanged() {
+        let (dir, c) = (tempfile::tempdir().unwrap(), empty_compilation());
+        write(dir.path(), &files(&[("a", "1"), ("b", "1")]), &c).unwrap();
+        let mut next = files(&[("a", "2")]);
+        next.insert("b".into(), File::Stream(Box::new(|_, _| Err(io::Error::other("disk full")))));
+        assert!(write(dir.path(), &next, &c).unwrap_err().ends_with("b: disk full"));
+        assert_eq!(std::fs::read_to_string(dir.path().join("a")).unwrap(), "1");
+        assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 4, "no temporary file remains");
+    }
+
+    #[test]
+    fn file_that_differs_after_a_long_prefix_is_complete() {
+        let (dir, c) = (tempfile::tempdir().unwrap(), empty_compilation());
+        for (lines, last) in [(50_000, "a"), (50_000, "b"), (40_000, ""), (60_000, "")] {
+            let stream: crate::generate::lower::Stream = Box::new(move |_, out| {
+                (0..lines).try_for_each(|n| writeln!(out, "{n}"))?;
+                out.write_all(last.as_bytes())
+            });
+            let files = Files::from([("a".to_owned(), File::Stream(stream))]);
+            assert_eq!(write(dir.path(), &files, &c).unwrap().changed, 1);
+            assert!(has_content(&dir.path().join("a"), &files["a"], &c).unwrap());
+        }
+    }
+
+    #[test]
+    fn concurrent_build_waits_for_lock() {
+        let dir = tempfile::tempdir().unwrap();
+        let held = lock(dir.path()).unwrap();
+        std::thread::scope(|scope| {
+            let second = scope
+                .spawn(|| write(dir.path(), &files(&[("a", "1")]), &empty_compilation()).unwrap());
+            std::thread::sleep(Duration::from_millis(50));
+            assert!(!dir.path().join("a").exists());
+            drop(held);
+            assert_eq!(second.join().unwrap().changed, 1);
+        });
+    }
+
+    #[test]
+    fn conflicts_are_reported_before_writing() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("hosts"), "a file").unwrap();
+        let error = |dir: &Path| {
+            write(dir, &files(&[("a", "1"), ("hosts/b", "1")]), &empty_compilation()).unwrap_err()
+        };
+        assert!(error(dir.path()).contains("hosts is a file, but"));
+        assert!(!dir.path().join("a").exists());
+        assert!(error(&dir.path().join("hosts")).contains("must be a directory"));
+    }
+
+    #[test]
+    fn streamed_file_is_written_only_if_changed() {
+        let dir = tempfile::tempdir().unwrap();
+        let c = empty_compilation();
+        let stream = |text: &'static str| -> Files {
+            let make: crate::generate::lower::Stream = Box::new(move |_, out| {
+                text.split_inclusive(',').try_for_each(|part| out.write_all(part.as_bytes()))
+            });
+            Files::from([("a.csv".to_owned(), File::Stream(make))])
+        };
+        let changed = |text| write(dir.path(), &stream(text), &c).unwrap().changed;
+        assert_eq!(
+            [changed("a,b,c"), changed("a,b,c"), changed("a,b"), changed("a,x"), changed("a,x,c")],
+            [1, 0, 1, 1, 1]
+        );
+        assert_eq!(std::fs::read_to_string(dir.path().join("a.csv")).unwrap(), "a,x,c");
+        assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 3, "no temporary file remains");
+        std::fs::remove_file(dir.path().join(INDEX)).unwrap();
+        assert!(write(dir.path(), &stream("other"), &c).is_err(), "a foreign file");
+        assert!(
+            write(dir.path(), &stream("a,x,c"), &c).is_ok(),
+            "an identical file does not conflict"
+        );
+    }
+}

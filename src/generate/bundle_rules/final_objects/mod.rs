@@ -1,0 +1,158 @@
+//! Applies the manifest rules to the generated objects, as the cluster receives them.
+//!
+//! The design's rules have already judged what the declarations ask for. So this stage reports
+//! only what the patches and the user's manifests add to that.
+
+mod selection;
+
+use std::collections::BTreeSet;
+use std::mem::{replace, take};
+use std::sync::Arc;
+
+use crate::generate::Compilation;
+use crate::generate::lower::Artifacts;
+use crate::generate::lower::object::Document;
+use crate::generate::lower::patches::Change;
+use crate::k8s::manifests::Manifest;
+use crate::k8s::manifests::yaml::Node;
+use crate::language::design::GENERATED;
+use crate::plan::nodes::patched;
+use crate::rules::OnManifests::{OnlyWritten, Pending, Rejection, SharedCapacity};
+use crate::rules::{self, has};
+use crate::support::base::{Diagnostic, Report, Span};
+use selection::{Identity, Selection};
+
+/// `known` are the diagnostics that this stage has found without the generated objects.
+pub(crate) fn examine(
+    c: &mut Compilation,
+    bundle: &Artifacts,
+    changes: &[Change],
+    known: &[Diagnostic],
+) -> Vec<Diagnostic> {
+    let selection = Selection::new(c, bundle, changes);
+    if selection.declared.is_empty() {
+        return selection.duplicates;
+    }
+
+    let [declared, applied] = [&selection.declared, &selection.applied]
+        .map(|all| Manifest::generated(&c.design, all.iter().map(|document| &document.value)));
+    c.nodes.patches = patched::shapes(&c.design, &c.nodes, &declared, &applied);
+
+    let mut found = judge(c, bundle, &applied);
+    let reported =
+        BTreeSet::from_iter(c.diagnostics.iter().chain(known).map(|own| (own.code, own.span())));
+    found.retain(|own| !reported.contains(&(own.code, own.span())) && is_about_objects(c, own));
+
+    if !found.is_empty() {
+        let manifests = take(&mut c.manifests);
+        let expected = judge(c, bundle, &declared);
+        c.manifests = manifests;
+
+        let expected = BTreeSet::from_iter(expected.iter().map(|own| (own.code, &own.message)));
+        found.retain(|own| !expected.contains(&(own.code, &own.message)));
+    }
+
+    // A patch can select many objects, which then share one diagnostic.
+    let origins = Origins { manifest: &applied, documents: &selection.applied, changes };
+    let mut places = BTreeSet::new();
+    let mut all = selection.duplicates;
+    for diagnostic in found.into_iter().map(|own| origins.attribute(own)) {
+        if places.insert((diagnostic.code, diagnostic.span(), diagnostic.help.clone())) {
+            all.push(diagnostic);
+        }
+    }
+    all
+}
+
+/// Runs the rules with the generated objects in place of their workloads.
+fn judge(c: &mut Compilation, bundle: &Artifacts, generated: &Manifest) -> Vec<Diagnostic> {
+    let mut design = (*c.design).clone();
+    let Some(holder) = design.holder.take() else { return Vec::new() };
+    design.workloads.push(holder);
+    c.manifests.push(generated.clone());
+    let nodes = c.nodes.placed_again(&design, &c.manifests);
+
+    let design = replace(&mut c.design, Arc::new(design));
+    let nodes = replace(&mut c.nodes, nodes);
+    let mut report = Report::default();
+    rules::run_on_objects(&c.context(), &mut report);
+    report.extend(super::references::examine(c, bundle));
+    report.extend(super::pod_security::examine(c, bundle));
+
+    (c.design, c.nodes) = (design, nodes);
+    c.manifests.pop();
+    report.diagnostics
+}
+
+fn is_about_objects(c: &Compilation, diagnostic: &Diagnostic) -> bool {
+    // Without a patch, the capacity has already been checked with all pods and volumes.
+    if has(diagnostic, SharedCapacity) {
+        return !c.design.patches.is_empty();
+    }
+
+    let is_in_object = |at: Span| {
+        at.file == GENERATED.file && at != GENERATED
+            || c.manifests.iter().any(|own| own.object_at(at).is_some())
+    };
+    !has(diagnostic, OnlyWritten) && diagnostic.labels.iter().any(|label| is_in_object(label.span))
+}
+
+/// Where the parts of generated objects were written.
+struct Origins<'a> {
+    manifest: &'a Manifest,
+    documents: &'a [&'a Document],
+    changes: &'a [Change],
+}
+
+impl Origins<'_> {
+    /// Moves the labels to the patches and declarations. Released designs keep building, unless
+    /// the API server rejects an object.
+    fn attribute(&self, mut diagnostic: Diagnostic) -> Diagnostic {
+        diagnostic.fixes.clear();
+        if !has(&diagnostic, Rejection) || has(&diagnostic, Pending) {
+            diagnostic.since = Some("0.6.0");
+        }
+
+        for label in take(&mut diagnostic.labels) {
+            if label.span.file != GENERATED.file {
+                diagnostic = diagnostic.at(label.span, label.text);
+            } else if let Some((at, text)) = self.cause(label.span) {
+                diagnostic = diagnostic.at(at, text);
+            }
+        }
+        diagnostic
+    }
+
+    /// The last patch that changed the value at a span, or else its object, or else the
+    /// declaration.
+    fn cause(&self, at: Span) -> Option<(Span, String)> {
+        let object = self.manifest.object_at(at)?;
+        let identity = Identity::of_object(object);
+        let document = self.documents.iter().find(|own| Identity::of(own) == identity)?;
+
+        let mut changes = self.changes.iter().filter(|own| Identity::of(&own.before) == identity);
+        let pointer = pointer_to(&object.root, at);
+        let direct = changes
+            .clone()
+            .rfind(|own| own.before.value.pointer(&pointer) != document.value.pointer(&pointer));
+        Some(match direct.or(changes.next_back()) {
+            Some(change) => (change.patch, format!("changes {object}")),
+            None => (document.span, format!("generates {object}")),
+        })
+    }
+}
+
+/// The JSON pointer of a generated node. Their spans grow in the order of the document.
+fn pointer_to(node: &Node, at: Span) -> String {
+    if let Some((key, value)) = node.pairs().iter().rfind(|(key, _)| key.span <= at) {
+        return format!(
+            "/{}{}",
+            key.as_str().replace('~', "~0").replace('/', "~1"),
+            pointer_to(value, at)
+        );
+    }
+    match node.elements().iter().rposition(|item| item.span <= at) {
+        Some(index) => format!("/{index}{}", pointer_to(&node.elements()[index], at)),
+        None => String::new(),
+    }
+}

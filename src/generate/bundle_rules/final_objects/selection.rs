@@ -1,0 +1,118 @@
+//! Selects the generated objects that a patch or a user manifest can affect.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::generate::Compilation;
+use crate::generate::lower::Artifacts;
+use crate::generate::lower::object::Document;
+use crate::generate::lower::patches::{Change, is_applied};
+use crate::k8s::manifests::tree::Tree;
+use crate::k8s::manifests::{Object, kinds};
+use crate::support::base::{Diagnostic, Severity, Span};
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Identity<'a> {
+    name: &'a str,
+    /// Empty for a cluster-wide object.
+    namespace: &'a str,
+    kind: &'a str,
+    group: &'a str,
+}
+
+impl<'a> Identity<'a> {
+    pub fn of(Document { value, .. }: &'a Document) -> Self {
+        let [name, namespace] = ["name", "namespace"].map(|key| value["metadata"].string_of(key));
+        Self {
+            name,
+            namespace,
+            kind: value.string_of("kind"),
+            group: kinds::group_of(value.string_of("apiVersion")),
+        }
+    }
+
+    pub fn of_object(object: &'a Object) -> Self {
+        let is_cluster_wide = kinds::is_cluster_wide(&object.api_version, &object.kind);
+        let namespace = if is_cluster_wide { "" } else { &object.home };
+        Self { name: &object.name, namespace, kind: &object.kind, group: object.group() }
+    }
+}
+
+pub(super) struct Selection<'a> {
+    /// The objects as the declarations ask for them.
+    pub declared: Vec<&'a Document>,
+    /// The objects as the cluster receives them.
+    pub applied: Vec<&'a Document>,
+    pub duplicates: Vec<Diagnostic>,
+}
+
+impl<'a> Selection<'a> {
+    pub fn new(c: &Compilation, bundle: &'a Artifacts, changes: &'a [Change]) -> Self {
+        let mut duplicates = Vec::new();
+        let mut applied = BTreeMap::new();
+        for (path, document) in bundle.documents_under("kubernetes/") {
+            let identity = Identity::of(document);
+            if is_applied(path, &document.value)
+                && let Some(first) = applied.insert(identity, document)
+            {
+                duplicates.push(duplicate(identity, document.span, first.span));
+            }
+        }
+
+        // Of several changes to one object, the first one has the declared version.
+        let mut originals = BTreeMap::from_iter(
+            changes.iter().rev().map(|change| (Identity::of(&change.before), &change.before)),
+        );
+        let mut namespaces = BTreeSet::from_iter(originals.keys().map(|own| own.namespace));
+        let mut tenants = BTreeSet::from_iter(c.design.workloads.iter().map(|own| &*own.namespace));
+        tenants.extend(c.design.queues.iter().map(|own| &*own.namespace));
+        if namespaces.remove("") {
+            namespaces.extend(&tenants);
+        }
+
+        for manifest in &c.manifests {
+            for object in &manifest.objects {
+                let identity = Identity::of_object(object);
+                let home =
+                    if object.is(kinds::NAMESPACE) { identity.name } else { identity.namespace };
+                namespaces.extend(tenants.get(home));
+
+                // A file of the command line can be a new version of a generated object.
+                originals.remove(&identity);
+                if let Some(generated) =
+                    applied.remove(&identity).filter(|_| manifest.survey.is_none())
+                {
+                    let included = c.design.workloads[manifest.workload].at.field("file");
+                    let found =
+                        duplicate(identity, object.root.span_at("metadata.name"), generated.span);
+                    duplicates.push(found.at(included, "included here"));
+                }
+            }
+        }
+
+        let is_read_by_pods =
+            |own: &Identity| own.kind == kinds::PRIORITY_CLASS.kind && !namespaces.is_empty();
+        applied.retain(|own, _| {
+            namespaces.contains(own.namespace)
+                || is_read_by_pods(own)
+                || originals.contains_key(own)
+        });
+        let mut declared = applied.clone();
+        declared.extend(originals);
+        Self {
+            declared: declared.into_values().collect(),
+            applied: applied.into_values().collect(),
+            duplicates,
+        }
+    }
+}
+
+fn duplicate(Identity { kind, name, .. }: Identity, again: Span, generated: Span) -> Diagnostic {
+    // Manifests commonly bring their Namespace, which is applied after the generated one.
+    let severity = if kind == "Namespace" { Severity::Advice } else { Severity::Warning };
+    Diagnostic::warning("AIC1618", format!("{kind} `{name}` is defined twice"))
+        .with_severity(severity)
+        .at(again, "defined again here")
+        .at(generated, "generated for this declaration")
+        .why("one object overwrites the otherat every apply")
+        .help("remove or rename one of them; a `patch` can change the generated object")
+}

@@ -1,0 +1,99 @@
+//! The entry point for checking a program. The CLI, the language server, the browser page and the
+//! tests all call it, so they report the same diagnostics.
+
+pub(crate) mod files;
+pub(crate) mod suggestions;
+
+pub use crate::generate::bundle_rules::crds::against_crds;
+
+use crate::generate::Compilation;
+use crate::generate::bundle_rules::{
+    admission, final_objects, pod_security, references, service_accounts,
+};
+use crate::generate::compile::{self, Request};
+use crate::generate::lower::patches::Applied;
+use crate::generate::lower::{Artifacts, patched};
+use crate::language::lang::Options;
+use crate::rules::levels::{Levels, is_downgraded};
+use crate::rules::pipeline::Stage;
+use crate::support::base::{Diagnostic, Severity, Sources};
+
+/// A fully checked program.
+pub struct Checked {
+    /// The compilation, with the configured severity levels applied to its diagnostics.
+    pub compilation: Compilation,
+    /// The bundle, if it was generated to validate user manifests. Callers can reuse it for
+    /// writing.
+    pub bundle: Option<Artifacts>,
+}
+
+/// Compiles a program, applies the configured severity levels and checks the generated bundle.
+pub fn check(sources: &dyn Sources, entry: &str, options: Options, levels: &Levels) -> Checked {
+    check_for(None, sources, entry, options, levels)
+}
+
+/// Like [`check`]. Manifests without a design are checked for the version `kubernetes`.
+pub(crate) fn check_for(
+    kubernetes: Option<&str>,
+    sources: &dyn Sources,
+    entry: &str,
+    options: Options,
+    levels: &Levels,
+) -> Checked {
+    let request = Request { levels: Some(levels), kubernetes, ..Request::default() };
+    let mut compilation = compile::run(sources, entry, options.clone(), request).0;
+    if sources.checked().is_some() {
+        files::finish(&mut compilation, levels);
+        return Checked { compilation, bundle: None };
+    }
+    compilation.try_suggestions(&suggestions::Inputs { sources, entry, options: &options, levels });
+    let bundle = compilation.check_bundle(levels);
+    Checked { compilation, bundle }
+}
+
+impl Compilation {
+    /// Reports invalid and unchecked patches, for commands that skip the other checks of the
+    /// bundle.
+    #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI uses it"))]
+    pub(crate) fn check_patches(&mut self, levels: &Levels) {
+        if !self.design.patches.is_empty() && !self.has_errors() {
+            let (bundle, Applied { diagnostics: mut found, changes }) = patched(self);
+            found.extend(final_objects::examine(self, &bundle, &changes, &[]));
+
+            let known = self.diagnostics.len();
+            self.report(Stage::Command, found, levels);
+            let added = self.diagnostics.split_off(known);
+            let is_needed = |d: &Diagnostic| {
+                d.severity == Severity::Error || is_downgraded(d) || d.code == "AIC1414"
+            };
+            self.diagnostics.extend(added.into_iter().filter(is_needed));
+        }
+    }
+
+    /// Runs the checks that need the generated bundle, such as resolving references in user
+    /// manifests. Does nothing if the program has errors or no user manifests. Editors call this
+    /// after a delay, because it takes longer than all earlier stages.
+    pub fn check_bundle(&mut self, levels: &Levels) -> Option<Artifacts> {
+        if !self.waits_for_bundle() {
+            return None;
+        }
+        let (bundle, applied) = patched(self);
+        self.check_objects(&bundle, applied, levels);
+        Some(bundle)
+    }
+
+    fn check_objects(&mut self, bundle: &Artifacts, applied: Applied, levels: &Levels) {
+        let Applied { mut diagnostics, changes } = applied;
+        diagnostics.extend(references::examine(self, bundle));
+        diagnostics.extend(pod_security::examine(self, bundle));
+        diagnostics.extend(admission::examine(self, bundle));
+        diagnostics.extend(service_accounts::examine(self));
+        diagnostics.extend(final_objects::examine(self, bundle, &changes, &diagnostics));
+        self.report(Stage::Bundle, diagnostics, levels);
+    }
+
+    /// Returns whether [`Compilation::check_bundle`] has anything to check.
+    pub fn waits_for_bundle(&self) -> bool {
+        (!self.manifests.is_empty() || !self.design.patches.is_empty()) && !self.has_errors()
+    }
+}

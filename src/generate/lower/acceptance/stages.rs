@@ -1,0 +1,92 @@
+//! Lists the tests that apply to a design in `tests.txt`, which `run.sh` reads, and in the README.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+
+use super::{etcd_hosts, has_verbs, pods, tested_pools, tests_checkpoint};
+use crate::generate::Compilation;
+use crate::generate::lower::Artifacts;
+use crate::language::design::{HostId, Pool, PoolId};
+
+/// Each stage with what it does, in order. Bandwidth tests come before the burn-in, because DCGM
+/// reports false alarms on hot GPUs.
+const STAGES: [(&str, &str); 10] = [
+    (
+        "collect",
+        "Reads the facts of each host over SSH, and the nodes with `kubectl`. Changes nothing.",
+    ),
+    ("hosts", "Runs DCGM diagnostics or `amd-smi`, and an all-reduce inside each GPU host."),
+    ("disks", "Measures the kubelet's disk on each GPU host with a file of 1 GiB."),
+    ("rails", "Measures each RDMA port between pairs of hosts."),
+    ("units", "Runs an all-reduce in each leaf group."),
+    ("fabric", "Runs an all-reduce on all hosts of each pool."),
+    (
+        "storage",
+        "Writes and reads scratch files from all hosts on each shared volume's StorageClass.",
+    ),
+    ("checkpoint", "Writes and reads as much data as a checkpoint has."),
+    ("etcd", "Measures fdatasync next to the data of etcd. Writes 22 MiB."),
+    (
+        "burn-in",
+        "Repeats DCGM level 4 and the all-reduce for `HOURS` (default 24). Runs only if named.",
+    ),
+];
+
+pub(super) fn lower(c: &Compilation, artifacts: &mut Artifacts) {
+    let name = |host: &HostId| &*c.design.hosts[*host].name;
+    let mut tests = String::new();
+    for (id, host) in
+        c.design.hosts.with_ids().filter(|(id, _)| c.nodes.pool_of_host[*id].is_some())
+    {
+        let address =
+            c.topology.node_address(&c.design, id).map_or(host.name.clone(), |ip| ip.to_string());
+        let _ = writeln!(tests, "collect {} {address}", host.name);
+    }
+    for (id, pool) in tested_pools(&c.design) {
+        pool_tests(c, id, pool, &mut tests);
+    }
+    tests.extend(etcd_hosts(&c.design).iter().map(|host| format!("etcd {}\n", name(host))));
+    let used: BTreeSet<&str> = tests.lines().filter_map(|line| line.split(' ').next()).collect();
+    let rows = STAGES.iter().filter(|(stage, _)| used.contains(stage));
+    let rows: String = rows.map(|(stage, what)| format!("| `{stage}` | {what} |\n")).collect();
+    artifacts.text("acceptance/README.md", include_str!("README.md").replace("STAGES\n", &rows));
+    artifacts.text("acceptance/tests.txt", tests);
+}
+
+/// Each line has a stage and its arguments. An argument `@POOL` stands for all nodes of the pool.
+fn pool_tests(c: &Compilation, id: PoolId, pool: &Pool, out: &mut String) {
+    let (design, name) = (&c.design, &pool.name);
+    let _ = writeln!(out, "hosts @{name}\ndisks @{name}\nburn-in @{name}");
+    let mut units: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+    // Cloud providers choose the names of their nodes.
+    let fabric =
+        pool.rdma.as_ref().and_then(|rdma| rdma.fabrics.first()).filter(|_| pool.nodes.is_none());
+    for host in &pool.hosts {
+        let unit = fabric.and_then(|fabric| c.topology.unit_of(*fabric, *host));
+        units.entry(unit).or_default().push(&design.hosts[*host].name);
+    }
+    if pool.hosts.len() > 1 {
+        out.extend(has_verbs(pool).then(|| format!("rails @{name}\n")));
+        let groups = units.values().filter(|hosts| units.len() > 1 && hosts.len() > 1);
+        out.extend(groups.map(|hosts| format!("units {}\n", hosts.join(" "))));
+        let _ = writeln!(out, "fabric @{name}");
+    }
+    for volume in pods::volumes(design, id) {
+        let _ = writeln!(
+            out,
+            "storage {0} {0} {1} @{name}",
+            volume.name,
+            pods::FILE_BYTES * pool.hosts.len() as i128
+        );
+    }
+    for workload in design
+        .workloads
+        .iter()
+        .filter(|w| design.pool_of(w) == Some(id) && tests_checkpoint(design, w))
+    {
+        out.extend(workload.checkpoint().map(|checkpoint| {
+            let volume = &design.volumes[checkpoint.volume].name;
+            format!("checkpoint {} {volume} {} @{name}\n", workload.name, checkpoint.size.whole())
+        }));
+    }
+}

@@ -1,0 +1,47 @@
+//! The k3s settings for the shared Rancher generator.
+
+use serde_json::{Value, json};
+
+use super::super::Artifacts;
+use super::Platform;
+use super::rancher::Rancher;
+use crate::generate::Compilation;
+use crate::language::design::{Balancer, Cni, Design, GatewayController};
+
+/// The k3s distribution.
+pub struct K3s;
+
+const K3S: Rancher = Rancher {
+    name: "k3s",
+    script: "https://get.k3s.io",
+    revision: "1",
+    units: ["k3s", "k3s-agent"],
+    join_port: 6443,
+    cluster_init: true,
+    // k3s packages only flannel and its own NetworkPolicy controller.
+    pod_network: |cni| match cni {
+        Cni::Cilium | Cni::Calico | Cni::AwsVpc | Cni::Gke | Cni::OvnKubernetes | Cni::None => {
+            json!({ "flannel-backend": "none", "disable-network-policy": true })
+        }
+    },
+    extra_config: disabled_components,
+};
+
+/// Disables Traefik and ServiceLB if a gateway uses an alternative. Otherwise, they would compete
+/// for ports and Services.
+fn disabled_components(design: &Design) -> Value {
+    let managed = || design.gateways.iter().filter(|gateway| !gateway.controller.is_sites());
+    let traefik = managed()
+        .any(|gateway| gateway.controller != GatewayController::Traefik)
+        .then_some("traefik");
+    let balancer =
+        managed().any(|gateway| gateway.balancer != Balancer::K3s).then_some("servicelb");
+    let names: Vec<&str> = traefik.into_iter().chain(balancer).collect();
+    if names.is_empty() { json!({}) } else { json!({ "disable": names }) }
+}
+
+impl Platform for K3s {
+    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) {
+        K3S.lower(c, artifacts);
+    }
+}

@@ -1,0 +1,145 @@
+//! The kubeadm part of the install plan. Source: kubernetes.io, "Installing kubeadm",
+//! "Reconfiguring a kubeadm cluster" and "Upgrading kubeadm clusters".
+
+use super::{AUDIT_POLICY, CONTROL_PLANE_JOIN_FILE};
+use crate::generate::Compilation;
+use crate::generate::lower::Artifacts;
+use crate::generate::lower::control_plane::{Files, etcd};
+use crate::generate::lower::provision::Role::{First, Server, Worker};
+use crate::generate::lower::provision::{
+    ALL, Builder, Disruption, Download, JOINING, Phase, SERVERS, Step,
+};
+use crate::language::design::PoolRole;
+use crate::support::versions;
+use crate::support::versions::{CONTAINERD, RUNC};
+
+const KUBELET: &str = "/etc/kubernetes/aic/patches/kubeletconfiguration0+merge.yaml";
+const KUBECTL: &str = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
+const IS_JOINED: &str = "test -e /etc/kubernetes/kubelet.conf && ! test -e /var/lib/aic/joining";
+
+pub(super) fn plan(c: &Compilation, artifacts: &mut Artifacts) {
+    let release = versions::kubernetes_patch(&c.design.cluster.kubernetes);
+    let mut builder = Builder::new(c, &["containerd"], artifacts);
+    let plan = &mut builder.plan;
+    plan.release.clone_from(&release);
+    plan.kubeconfig = "/etc/kubernetes/admin.conf".into();
+    plan.kubectl = KUBECTL.into();
+    plan.joined = IS_JOINED.into();
+    plan.running_release = "aic-kubeadm running-release || kubelet --version".into();
+    files(&mut builder);
+    let run = format!("aic-kubeadm binaries {release} kubeadm kubelet kubectl");
+    builder.step(Step::new("binaries", "Install Kubernetes", run).checked());
+    let run = format!("aic-kubeadm services {CONTAINERD} {RUNC}");
+    builder.step(Step::new("services", "Set up containerd and the kubelet", run).checked());
+    builder.control_plane("var-lib-etcd.mount");
+    reconfigure(&mut builder);
+    builder.certificates("aic-kubeadm certificates 90", SERVERS);
+    builder.backup(|command| format!("aic-kubeadm {command}"));
+    join(&mut builder);
+    upgrade(&mut builder, &release);
+    builder.step(Step::new("reset", "Run kubeadm reset", "aic-kubeadm reset").during(Phase::Reset));
+    downloads(&release).into_iter().for_each(|download| builder.download(download));
+    let software = format!(
+        "kubeadm, kubelet and kubectl {release}, containerd {CONTAINERD} and runc {RUNC}, unless \
+        they are preinstalled"
+    );
+    builder.finish(&software, "/var/lib/containerd");
+}
+
+/// The locations that aic-kubeadm.sh downloads from.
+fn downloads(release: &str) -> [Download; 3] {
+    [
+        Download {
+            program: "kubeadm",
+            variable: "AIC_KUBERNETES_URL",
+            url: "https://dl.k8s.io/release",
+            path: format!("/{release}/bin/linux/ARCH/kubeadm"),
+        },
+        Download {
+            program: "containerd",
+            variable: "AIC_CONTAINERD_URL",
+            url: "https://github.com/containerd/containerd/releases/download",
+            path: format!("/v{CONTAINERD}/containerd-static-{CONTAINERD}-linux-ARCH.tar.gz"),
+        },
+        Download {
+            program: "runc",
+            variable: "AIC_RUNC_URL",
+            url: "https://github.com/opencontainers/runc/releases/download",
+            path: format!("/v{RUNC}/runc.ARCH"),
+        },
+    ]
+}
+
+fn files(builder: &mut Builder) {
+    builder.script("aic-kubeadm", include_str!("../../provision/scripts/aic-kubeadm.sh"));
+    builder.pool_file("kubelet.yaml", KUBELET, ALL, "kubelet");
+    let join = "/etc/kubernetes/aic/join.yaml";
+    for pool in &builder.c.design.pools {
+        let role = if pool.role == PoolRole::ControlPlane { Server } else { Worker };
+        builder.file(&format!("hosts/{}/kubeadm.yaml", pool.name), join, &[role], "");
+    }
+    builder.pool_file(CONTROL_PLANE_JOIN_FILE, join, &[Server], "");
+    for (name, path, step) in [
+        ("kubeadm.yaml", "/etc/kubernetes/aic/init.yaml", "control-plane"),
+        ("audit-policy.yaml", AUDIT_POLICY, "control-plane"),
+        ("encryption.yaml", "/etc/kubernetes/aic/encryption.template", "encryption"),
+    ] {
+        builder.file(&format!("control-plane/{name}"), path, SERVERS, step);
+    }
+    builder.vip_files(
+        crate::language::design::Vip::KubeVip,
+        "/etc/kubernetes/aic/kube-vip.yaml",
+        "kube-vip",
+    );
+    builder.file("control-plane/discovery.sh", "/etc/kubernetes/aic/discovery.sh", SERVERS, "");
+}
+
+/// The steps that apply changed files to a joined host.
+fn reconfigure(builder: &mut Builder) {
+    let generate = "aic-kubeadm encryption-key";
+    let step = Step::new("encryption", "Generate the encryption key for Secrets", generate);
+    builder.activation(step.on(&[First]));
+    let step = Step::new("encryption", "Copy the encryption key for Secrets", "true");
+    builder.activation(step.on(&[Server]).credentials("aic-kubeadm credentials key").if_joined());
+    let restart = "systemctl daemon-reload && systemctl restart containerd";
+    builder.activation(Step::new("runtime", "Restart containerd", restart));
+    let upload = "kubeadm init phase upload-config kubeadm --config /etc/kubernetes/aic/init.yaml";
+    // Each host uploads the configuration, because --limit can leave out the first host.
+    let run = format!("{upload} && aic-kubeadm control-plane");
+    let step = Step::new("control-plane", "Restart the control plane", run);
+    builder.activation(step.on(SERVERS).if_joined().ready(format!("{KUBECTL} get --raw /readyz")));
+    let step = Step::new("kube-vip", "Update kube-vip", "aic-kubeadm kube-vip");
+    builder.activation(step.on(SERVERS).if_joined());
+    builder.resource_managers(KUBELET);
+    builder.step(Step::new("kubelet", "Restart the kubelet", "aic-kubeadm kubelet").if_joined());
+}
+
+fn join(builder: &mut Builder) {
+    let step = |title: &str, run: String| {
+        Step::new("join", title, run).during(Phase::Join).unless(IS_JOINED)
+    };
+    let init = format!("aic-kubeadm init {}", builder.plan.endpoint);
+    builder.step(step("Run kubeadm init", init).on(&[First]));
+    for (role, name) in [(Server, "server"), (Worker, "worker")] {
+        let join = step("Run kubeadm join", "aic-kubeadm join".into());
+        builder.step(join.on(&[role]).credentials(format!("aic-kubeadm credentials {name}")));
+    }
+}
+
+fn upgrade(builder: &mut Builder, release: &str) {
+    let step = |title: &str, run: String| {
+        let is_upgraded = format!("aic-kubeadm --check upgrade {release}");
+        Step::new("upgrade", title, run).during(Phase::Upgrade).unless(is_upgraded)
+    };
+    // The user backs up an external etcd cluster.
+    if !Files::of(builder.c).is_some_and(|files| etcd::is_external(&files)) {
+        let run = format!("aic-kubeadm snapshot {release}");
+        builder.step(step("Save an etcd snapshot in /var/backups", run).on(&[First]));
+    }
+    for (roles, command) in [(&[First][..], "apply"), (JOINING, "node")] {
+        let run = format!("aic-kubeadm upgrade {release} {command}");
+        builder.step(step(&format!("Run kubeadm upgrade {command}"), run).on(roles));
+    }
+    let kubelet = step("Upgrade the kubelet", format!("aic-kubeadm upgrade-kubelet {release}"));
+    builder.step(kubelet.checked().disrupts(Disruption::Drain));
+}

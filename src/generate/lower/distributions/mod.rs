@@ -1,0 +1,83 @@
+//! Kubernetes distributions. Each module writes `hosts/` and `control-plane/` in the native format
+//! of one distribution.
+
+mod aks;
+mod eks;
+mod gke;
+mod k3s;
+mod kubeadm;
+mod openshift;
+mod rancher;
+mod rke2;
+mod talos;
+mod terraform;
+
+use ipnet::IpNet;
+use serde_json::Value;
+
+use super::Artifacts;
+use crate::generate::Compilation;
+use crate::language::design::{Cluster, Distribution, HostId, Pool, PoolId};
+use crate::plan::nodes::NodeTaint;
+use crate::support::versions;
+
+/// The distribution-specific part of bundle generation.
+pub trait Platform {
+    /// Writes the host and control plane files.
+    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts);
+}
+
+/// Returns the generator for a distribution.
+pub fn platform(distribution: Distribution) -> &'static dyn Platform {
+    match distribution {
+        Distribution::Kubeadm => &kubeadm::Kubeadm,
+        Distribution::K3s => &k3s::K3s,
+        Distribution::Rke2 => &rke2::Rke2,
+        Distribution::Eks => &eks::Eks,
+        Distribution::Talos => &talos::Talos,
+        Distribution::Openshift => &openshift::Openshift,
+        Distribution::Gke => &gke::Gke,
+        Distribution::Aks => &aks::Aks,
+    }
+}
+
+/// The pools that have hosts.
+fn pools(c: &Compilation) -> impl Iterator<Item = (PoolId, &Pool)> {
+    c.design.pools.with_ids().filter(|(_, pool)| !pool.hosts.is_empty())
+}
+
+fn control_plane_hosts(c: &Compilation) -> &[HostId] {
+    c.design.control_plane.as_ref().map_or(&[][..], |control_plane| &control_plane.hosts)
+}
+
+/// The number of control plane hosts in a pool.
+fn control_plane_count(c: &Compilation, pool: &Pool) -> usize {
+    let servers = control_plane_hosts(c);
+    pool.hosts.iter().filter(|host| servers.contains(host)).count()
+}
+
+/// The Kubernetes minor version, which cloud providers use to select a release.
+fn minor(cluster: &Cluster) -> &str {
+    versions::kubernetes(&cluster.kubernetes).map_or(cluster.kubernetes.as_str(), |k| k.minor)
+}
+
+/// The CIDRs of the node addresses.
+fn node_ranges(c: &Compilation) -> Option<Vec<IpNet>> {
+    Some(c.topology.node_cidrs(&c.design)).filter(|ranges| !ranges.is_empty())
+}
+
+/// Formats a taint as `key=value:effect`.
+fn taint(taint: &NodeTaint) -> String {
+    format!("{}={}", taint.key, value_and_effect(taint))
+}
+
+fn value_and_effect(taint: &NodeTaint) -> String {
+    format!("{}:{}", taint.value.as_deref().unwrap_or(""), taint.effect)
+}
+
+/// Sets `field` if `value` is `Some`.
+fn set(object: &mut Value, field: &str, value: Option<Value>) {
+    if let Some(value) = value {
+        object[field] = value;
+    }
+}

@@ -1,0 +1,217 @@
+//! Lists what the workloads need from each component that the bundle omits.
+
+use std::collections::BTreeSet;
+
+use crate::generate::Compilation;
+use crate::generate::lower::kubernetes::locking_namespaces;
+use crate::language::design::devices::{Agent, Gpus, Ports};
+use crate::language::design::{
+    Existing, Manager, NumaPolicy, Pool, PoolId, Scheduler, StorageKind,
+};
+use crate::plan::nodes::{Resources, resources, runtime};
+use crate::support::base::names::list_of;
+
+/// One Markdown list per component.
+pub fn section(c: &Compilation) -> String {
+    let mut out = String::new();
+    for &component in &c.design.cluster.existing {
+        let mut needs = of_cluster(c, component);
+        for (id, pool) in c.design.pools.with_ids().filter(|(_, pool)| !pool.hosts.is_empty()) {
+            let own = of_pool(c, component, id);
+            needs.extend(own.iter().map(|need| format!("Pool `{}`: {need}", pool.name)));
+        }
+        if needs.is_empty() {
+            continue;
+        }
+
+        out += &format!("\n### What the workloads need from `{component}`\n\n");
+        for need in needs {
+            out += &format!("- {need}.\n");
+        }
+    }
+    out
+}
+
+fn of_cluster(c: &Compilation, component: Existing) -> Vec<String> {
+    let design = &c.design;
+    let mut needs = Vec::new();
+    for operator in &c.addons.existing {
+        if operator.existing.is_some_and(|(own, _)| own == component) {
+            needs.push(format!(
+                "The bundle is written for `{}` {}",
+                operator.chart.name,
+                operator.chart_for(design).version
+            ));
+        }
+    }
+
+    match component {
+        Existing::Kubernetes | Existing::Cni => needs.push(
+            "The CNI must enforce NetworkPolicies, or the bundle's policies have no effect".into(),
+        ),
+        Existing::Namespaces => {
+            needs.push(
+                "Set your own ResourceQuotas. The bundle creates none, and its \
+                NetworkPolicies apply only to its own pods"
+                    .into(),
+            );
+            for name in locking_namespaces(c) {
+                needs.push(format!(
+                    "Set the Pod Security level of namespace `{name}` to `privileged`, \
+                    because RDMA pods lock memory"
+                ));
+            }
+        }
+        Existing::Scheduler
+            if design.cluster.scheduler == Scheduler::Kueue && !design.queues.is_empty() =>
+        {
+            needs.push(
+                "Kueue's `integrations.frameworks` must list the kinds used in \
+                `kubernetes/workloads`"
+                    .into(),
+            );
+        }
+        Existing::Prometheus if design.cluster.observability => needs.push(
+            "Prometheus must select the monitors and rules in `kubernetes/observability`".into(),
+        ),
+        _ => {}
+    }
+    needs
+}
+
+fn of_pool(c: &Compilation, component: Existing, id: PoolId) -> Vec<String> {
+    let pool = &c.design.pools[id];
+    let mut needs = match component {
+        Existing::Kubernetes => of_hosts(c, pool),
+        Existing::GpuOperator => of_gpus(c, pool),
+        Existing::NetworkOperator => of_ports(c, pool),
+        _ => Vec::new(),
+    };
+
+    let mut agents = Agent::of_pool(&c.design, id);
+    agents.retain(|agent| agent.component() == component);
+    let mut programs = Vec::from_iter(agents.iter().map(|agent| agent.name().to_owned()));
+    programs.extend(storage_plugins(c, component));
+    if programs.is_empty() {
+        return needs;
+    }
+
+    let mut need = format!("{} must run on its nodes", list_of(&programs, "and"));
+    let taints =
+        Vec::from_iter(c.nodes.taints[id].iter().map(|taint| format!("`{}`", taint.text())));
+    if !taints.is_empty() {
+        need += &format!(", and tolerate {}", list_of(&taints, "and"));
+    }
+    if !agents.is_empty() || !taints.is_empty() && pool.gpu.is_some() {
+        needs.push(need);
+    }
+    needs
+}
+
+/// The CSI node plugins that a component provides.
+fn storage_plugins(c: &Compilation, component: Existing) -> Option<String> {
+    let design = &c.design;
+    let has_classes = !design.cluster.names.storage_classes.is_empty()
+        || design
+            .storages
+            .iter()
+            .any(|storage| matches!(storage.kind, StorageKind::External { .. }));
+    let provides =
+        component == Existing::StorageDrivers || component == Existing::Kubernetes && has_classes;
+    provides.then(|| "the node plugin of each storage driver".into())
+}
+
+/// The settings that `hosts/` would contain.
+fn of_hosts(c: &Compilation, pool: &Pool) -> Vec<String> {
+    let mut needs = Vec::new();
+    if let Some(ports) = Ports::of(&c.design, pool) {
+        needs.push(
+            "set `LimitMEMLOCK=infinity` for the container runtime. RDMA pins memory, and \
+            `IPC_LOCK` lifts the memlock limit only for root"
+                .into(),
+        );
+        if ports.mode.by_network_operator() {
+            needs.push(format!(
+                "load the NIC's RDMA driver, `ib_uverbs`, `ib_umad` and `rdma_ucm`, with \
+                `options ib_core netns_mode={}`",
+                ports.netns_mode()
+            ));
+        }
+        for congestion in ports.fabrics().filter_map(|fabric| fabric.congestion()) {
+            needs.push(format!(
+                "configure the rails for DSCP {} and PFC on priority {}",
+                congestion.dscp, congestion.pfc_priority
+            ));
+        }
+    }
+
+    for pages in &pool.hugepages {
+        needs.push(format!("reserve {} HugePages of {} on each host", pages.count, pages.size));
+    }
+    if pool.cpu_manager == Manager::Static {
+        needs.push("set the kubelet's `cpuManagerPolicy` to `static`".into());
+    }
+    if pool.memory_manager == Manager::Static {
+        needs.push("set the kubelet's `memoryManagerPolicy` to `Static`".into());
+    }
+    if pool.numa_policy != NumaPolicy::None {
+        needs.push(format!(
+            "set the kubelet's `topologyManagerPolicy` to `{}`, with the scope `{}`",
+            pool.numa_policy.as_str().replace('_', "-"),
+            pool.numa_scope
+        ));
+    }
+
+    let packages = BTreeSet::from_iter(
+        c.design
+            .storages
+            .iter()
+            .flat_map(|storage| storage.driver().packages[0].split_whitespace()),
+    );
+    if !packages.is_empty() {
+        let names = Vec::from_iter(packages.iter().map(|name| format!("`{name}`")));
+        needs.push(format!(
+            "install {} (the Debian names) to mount volumes",
+            list_of(&names, "and")
+        ));
+    }
+    needs
+}
+
+fn of_gpus(c: &Compilation, pool: &Pool) -> Vec<String> {
+    let (Some(gpus), Some(settings)) = (Gpus::of(&c.design, pool), &pool.gpu) else {
+        return Vec::new();
+    };
+    let mut needs = vec![format!("the images were checked against driver {}", settings.driver)];
+
+    if !pool.mixed {
+        needs.extend(advertised(&resources::gpus(&c.design, pool, pool.hosts[0])));
+    }
+    if let Some(mig) = gpus.mig() {
+        needs.push(format!(
+            "each GPU must have the MIG instances {}, with the strategy `{}`",
+            mig.layout.join(", "),
+            mig.strategy
+        ));
+    }
+    if let Some((_, handler)) = runtime::class(&c.design, pool) {
+        needs.push(format!("the container runtime must have the handler `{handler}`"));
+    }
+    needs
+}
+
+fn of_ports(c: &Compilation, pool: &Pool) -> Vec<String> {
+    let Some(ports) = Ports::of(&c.design, pool) else { return Vec::new() };
+    let mut needs = Vec::from_iter(advertised(&resources::rdma(&c.design, pool, pool.hosts[0])));
+    for chain in ports.fabrics().filter_map(|fabric| ports.chain(fabric)) {
+        needs.push(format!("the networks of the rails must use {}", chain.description()));
+    }
+    needs.dedup();
+    needs
+}
+
+fn advertised(resources: &Resources) -> Option<String> {
+    let amounts =
+        Vec::from_iter(resources.iter().map(|(name, amount)| format!("`{name}: {amount}`")));
+    (!amounts.is_empty()).then(|| format!("each node must provide {}", list_of(&amounts, "and")))
+}

@@ -1,0 +1,436 @@
+//! Generates `hosts/<pool>/`, the files to install on hosts. Each pool keeps its per-host data in
+//! one CSV file and one multi-document YAML file.
+
+pub mod flatcar;
+pub mod kubelet;
+pub mod netplan;
+pub mod nics;
+pub mod nmstate;
+mod peers;
+mod proxy;
+pub mod readme;
+mod roce;
+mod scripts;
+
+use std::fmt::Write as _;
+
+use serde::Serialize;
+
+use super::Artifacts;
+use super::kinds::{StringMap, string_map};
+use super::object::Document;
+use crate::generate::Compilation;
+use crate::language::design::devices::Ports;
+use crate::language::design::{
+    DeviceKind, Family, GpuVendor, HostId, HugePages, Iommu, Ipam, Network, NetworkId, Nic, Pool,
+    PoolId, PoolRole, PortRef, Rdma, System,
+};
+use crate::plan::nodes::resources::RailPort;
+use crate::support::base::Quantity;
+
+/// A file to install on each host in a pool.
+pub struct HostFile {
+    /// The file name in the pool's directory.
+    pub name: String,
+    /// How the file is installed.
+    pub target: Target,
+    /// The file contents.
+    pub text: String,
+}
+
+impl HostFile {
+    fn at(name: &str, path: &str, text: String) -> Self {
+        Self { name: name.to_owned(), target: Target::At(path.to_owned()), text }
+    }
+
+    fn boot(name: &str, text: impl Into<String>) -> Self {
+        Self { name: name.to_owned(), target: Target::Boot, text: text.into() }
+    }
+
+    fn once(name: &str, text: impl Into<String>) -> Self {
+        Self { name: name.to_owned(), target: Target::Once, text: text.into() }
+    }
+}
+
+/// How a file is installed on a host.
+pub enum Target {
+    /// The file is copied to this path.
+    At(String),
+    /// A script that runs once, before the host joins.
+    Once,
+    /// A script that runs at every boot, before pods start.
+    Boot,
+}
+
+/// Writes a pool's distribution-independent host files. `units` are the systemd units that start
+/// containerd, whose limits pods inherit.
+pub fn common(c: &Compilation, id: PoolId, units: &[&str], artifacts: &mut Artifacts) {
+    let pool = &c.design.pools[id];
+    let dir = format!("hosts/{}", pool.name);
+    artifacts.text(format!("{dir}/hosts.csv"), table(c, pool));
+    let files = files(c, pool, units);
+    match c.design.cluster.os.family() {
+        // The Talos and OpenShift modules write their own host configuration.
+        Family::Ubuntu | Family::Talos | Family::Rhcos => {
+            artifacts.objects(format!("{dir}/netplan.yaml"), netplan::netplan(c, pool))
+        }
+        Family::Rhel => artifacts.objects(format!("{dir}/nmstate.yaml"), nmstate::nmstate(c, pool)),
+        Family::Flatcar => return flatcar::lower(c, pool, &files, artifacts),
+    }
+    artifacts.text(format!("{dir}/kernel-cmdline"), kernel(c, pool));
+    for HostFile { name, text, .. } in files {
+        artifacts.text(format!("{dir}/{name}"), text);
+    }
+    let seconds = kubelet::Kubelet::of(c, id).shutdown_grace_period();
+    let logind = format!(
+        "# {LOGIND}\n# Lets the kubelet delay a shutdown until its pods have stopped.\n\
+        [Login]\nInhibitDelayMaxSec={seconds}\n"
+    );
+    artifacts.text(format!("{dir}/logind.conf"), logind);
+}
+
+/// Writes only the disk scripts, for hosts that the bundle does not install.
+pub(super) fn disk_scripts(c: &Compilation, artifacts: &mut Artifacts) {
+    for pool in c.design.pools.iter() {
+        for HostFile { name, text, .. } in scripts::disk_scripts(c, pool) {
+            artifacts.text(format!("hosts/{}/{name}", pool.name), text);
+        }
+    }
+}
+
+/// The name sorts after the file of unattended-upgrades, which limits the delay to 30 seconds.
+pub const LOGIND: &str = "/etc/systemd/logind.conf.d/zz-aic.conf";
+
+/// A pool's host files, except the kernel arguments and network configuration.
+pub fn files(c: &Compilation, pool: &Pool, units: &[&str]) -> Vec<HostFile> {
+    let mut out = vec![
+        HostFile::at("sysctl.conf", "/etc/sysctl.d/90-aic.conf", sysctl(pool)),
+        HostFile::at("modprobe.conf", "/etc/modprobe.d/90-aic.conf", modprobe(c, pool)),
+        HostFile::at("limits", "/etc/security/limits.d/90-aic.conf", login_limits(pool, units)),
+    ];
+    out.extend(units.iter().map(|unit| limits(pool, unit)));
+    out.extend(registries(c));
+    out.extend(proxy::files(c, units));
+    out.extend(ntp_config(c));
+    out.extend(roce::script(c, pool));
+    out.extend(dhcp_unit(c, pool));
+    out.extend(modules(c, pool));
+    out.extend(storage_modules(c));
+    out.extend(peers::script(c, pool));
+    out.extend(scripts::services(c, pool));
+    out.extend(scripts::disk_scripts(c, pool));
+    out.extend(user_files(c, pool));
+    out
+}
+
+/// Creates a document for one host. `comment` explains how to install it.
+fn document(c: &Compilation, host: HostId, content: &impl Serialize, comment: &str) -> Document {
+    let h = &c.design.hosts[host];
+    let comment = format!("host: {}; {comment}", h.name);
+    Document::file(content, &h.at.source, h.at.head).because("", comment)
+}
+
+/// The drop-in that sets a systemd unit's resource limits, which pods inherit.
+fn limits(pool: &Pool, unit: &str) -> HostFile {
+    let path = format!("/etc/systemd/system/{unit}.service.d/90-aic.conf");
+    let pin = "# RDMA registration pins memory; pods inherit this limit\nLimitMEMLOCK=infinity\n";
+    let text = format!(
+        "# {path}\n[Service]\nLimitNOFILE=1048576\nLimitNPROC=infinity\nTasksMax=infinity\n{}",
+        if pool.rdma.is_some() { pin } else { "" }
+    );
+    HostFile::at(&format!("{unit}-limits.conf"), &path, text)
+}
+
+/// The mirror configuration of containerd. k3s and RKE2 generate their own.
+fn registries(c: &Compilation) -> Vec<HostFile> {
+    let is_standalone = c.design.cluster.distribution.containerd_socket().is_none();
+    let file = |(registry, mirror): (&str, &str)| {
+        let (name, directory) = if registry == "*" {
+            ("hosts.toml".into(), "_default")
+        } else {
+            (format!("hosts-{}.toml", registry.replace(':', "-")), registry)
+        };
+        let path = format!("/etc/containerd/certs.d/{directory}/hosts.toml");
+        HostFile::at(&name, &path, containerd_mirror(&path, mirror))
+    };
+    c.design.cluster.mirrors().into_iter().filter(|_| is_standalone).map(file).collect()
+}
+
+/// The files and packages of a pool's `os` block.
+fn user_files(c: &Compilation, pool: &Pool) -> Vec<HostFile> {
+    let mut files: Vec<_> = pool
+        .files
+        .iter()
+        .map(|(path, text)| HostFile::at(&format!("files{path}"), path, text.clone()))
+        .collect();
+    if !pool.packages.is_empty() {
+        let install = if c.design.cluster.os.family() == Family::Rhel {
+            "dnf"
+        } else {
+            "apt-get update\napt-get"
+        };
+        let packages: Vec<_> = pool
+            .packages
+            .iter()
+            .map(|name| crate::support::base::escape::shell_word(name))
+            .collect();
+        files.push(HostFile::once(
+            "packages.sh",
+            format!(
+                "#!/bin/sh\n# Installs the packages in `os.packages`.\nset -eu\n{install} install \
+                -y {}\n",
+                packages.join(" ")
+            ),
+        ));
+    }
+    files
+}
+
+/// The kernel modules that a device plugin needs to detect NVIDIA RDMA devices.
+fn modules(c: &Compilation, pool: &Pool) -> Option<HostFile> {
+    pool.rdma.as_ref().filter(|rdma| rdma.mode.by_network_operator())?;
+    let rails = c.design.layouts.of(pool).iter().flat_map(|layout| &layout.rails);
+    let ports = Vec::from_iter(rails.map(RailPort::of));
+    let path = "/etc/modules-load.d/90-aic.conf";
+    let text = format!(
+        "# {path}: a device without one of these is left out by the device plugin (\"missing RDMA \
+        device spec\")\nib_uverbs\nib_umad\nrdma_ucm\nmlx5_ib\n{}",
+        if has_infiniband(c, &ports) { "ib_ipoib\n" } else { "" }
+    );
+    let needed = ports.iter().any(|port| is_nvidia(c, port.port));
+    needed.then(|| HostFile::at("modules.conf", path, text))
+}
+
+/// NVMe-oF CSI drivers expect the node to load the transport's module.
+fn storage_modules(c: &Compilation) -> Option<HostFile> {
+    let (path, modules) = ("/etc/modules-load.d/91-aic-storage.conf", c.design.storage_modules());
+    let text = format!("# {path}: NVMe over Fabrics\n{}\n", modules.join("\n"));
+    (!modules.is_empty()).then(|| HostFile::at("storage-modules.conf", path, text))
+}
+
+fn has_infiniband(c: &Compilation, ports: &[RailPort]) -> bool {
+    ports.iter().any(|port| c.design.fabrics[port.fabric].is_infiniband())
+}
+
+/// Whether a port is on an NVIDIA NIC. The vendor defaults to NVIDIA.
+fn is_nvidia(c: &Compilation, port: PortRef) -> bool {
+    let vendor = nic(c, port).map(|nic| nic.product.vendor.as_deref().unwrap_or("nvidia"));
+    vendor == Some("nvidia")
+}
+
+fn nic(c: &Compilation, port: PortRef) -> Option<&Nic> {
+    match &c.design.hosts[port.host].system.devices[port.device as usize].kind {
+        DeviceKind::Nic(nic) => Some(nic),
+        _ => None,
+    }
+}
+
+/// The configuration for the host's NTP client, if the design lists NTP servers.
+pub fn ntp_config(c: &Compilation) -> Option<HostFile> {
+    let servers = &c.design.cluster.ntp;
+    let file = match c.design.cluster.os.family() {
+        Family::Ubuntu | Family::Flatcar | Family::Talos => timesyncd,
+        Family::Rhel | Family::Rhcos => chrony,
+    };
+    (!servers.is_empty()).then(|| file(servers))
+}
+
+fn timesyncd(servers: &[String]) -> HostFile {
+    let path = "/etc/systemd/timesyncd.conf.d/90-aic.conf";
+    let text = format!("# {path}\n[Time]\nNTP={}\n", servers.join(" "));
+    HostFile::at("timesyncd.conf", path, text)
+}
+
+fn chrony(servers: &[String]) -> HostFile {
+    let path = "/etc/chrony.conf";
+    let lines: String = servers.iter().map(|server| format!("server {server} iburst\n")).collect();
+    let text = format!(
+        "# {path}, in place of the distribution's\n{lines}\
+        driftfile /var/lib/chrony/drift\nmakestep 1.0 3\nrtcsync\nlogdir /var/log/chrony\n"
+    );
+    HostFile::at("chrony.conf", path, text)
+}
+
+fn login_limits(pool: &Pool, units: &[&str]) -> String {
+    let files: Vec<String> = units.iter().map(|unit| format!("{unit}-limits.conf")).collect();
+    let login = format!(
+        "# /etc/security/limits.d/90-aic.conf: applies only to login sessions. Pods inherit \
+        containerd's limits, which are set in {}.\n*    soft nofile  1048576\n*    hard nofile  \
+        1048576\nroot soft nofile  1048576\nroot hard nofile  1048576\n",
+        files.join(", ")
+    );
+    let lock = "*    soft memlock unlimited\n*    hard memlock unlimited\n";
+    format!("{login}{}", if pool.rdma.is_some() { lock } else { "" })
+}
+
+/// The `dhcp` CNI plugin needs a host daemon that maintains the leases. Source: cni.dev,
+/// plugins/current/ipam/dhcp.
+const DHCP_UNIT: &str = "# /etc/systemd/system/cni-dhcp.service: holds the leases of pods on the \
+    rails. The plugin's binary comes with the secondary network's plugins.\n[Unit]\n\
+    Description=DHCP of the CNI plugins\nBefore=kubelet.service\n\
+    ConditionPathExists=/opt/cni/bin/dhcp\n[Service]\n\
+    ExecStartPre=/usr/bin/rm -f /run/cni/dhcp.sock\nExecStart=/opt/cni/bin/dhcp daemon\n\
+    Restart=always\nRestartSec=5\n[Install]\nWantedBy=multi-user.target\n";
+
+/// The unit for the CNI DHCP daemon, if the pool's pods use DHCP.
+fn dhcp_unit(c: &Compilation, pool: &Pool) -> Option<HostFile> {
+    let rdma = pool.rdma.as_ref().filter(|rdma| rdma.mode.by_network_operator())?;
+    let mut networks = c.design.networks.iter().filter(|n| rdma.fabrics.contains(&n.fabric));
+    let path = "/etc/systemd/system/cni-dhcp.service";
+    networks.any(uses_dhcp).then(|| HostFile::at("cni-dhcp.service", path, DHCP_UNIT.into()))
+}
+
+/// Whether pods get their addresses on this network from DHCP.
+fn uses_dhcp(network: &Network) -> bool {
+    network.rail.is_some() && network.ipam == Ipam::Dhcp
+}
+
+fn kernel(c: &Compilation, pool: &Pool) -> String {
+    format!(
+        "# Append to the existing kernel arguments (GRUB_CMDLINE_LINUX_DEFAULT). Reboot after a \
+        change.\n# HugePages are divided equally between the NUMA nodes. 1 GiB pages must be \
+        allocated at boot.\n{}\n",
+        kernel_arguments(c, pool).join(" ")
+    )
+}
+
+fn iommu(mode: Iommu, system: &System) -> Vec<String> {
+    if mode == Iommu::Off {
+        return vec!["iommu=off".into()];
+    }
+    let mut args = Vec::new();
+    if system.cpus().any(|(_, cpu)| cpu.name.starts_with("xeon")) {
+        args.push("intel_iommu=on".into());
+    }
+    if mode == Iommu::Passthrough {
+        args.push("iommu=pt".into());
+    }
+    args
+}
+
+/// A pool's sysctls, by name.
+pub fn sysctls(pool: &Pool) -> StringMap {
+    string_map(sysctl(pool).lines().filter_map(|line| line.split_once(" = ")))
+}
+
+/// Redirects all registries to the mirror, because charts use images that the bundle never names.
+fn containerd_mirror(file: &str, mirror: &str) -> String {
+    let (host, path) = mirror.split_once('/').unwrap_or((mirror, ""));
+    let (url, override_path) = if path.is_empty() {
+        (format!("https://{host}"), "")
+    } else {
+        (format!("https://{host}/v2/{path}"), "  override_path = true\n")
+    };
+    format!(
+        "# {file}; config.toml names the folder in \
+        config_path\n[host.\"{url}\"]\n  capabilities = [\"pull\", \"resolve\"]\n{override_path}"
+    )
+}
+
+/// A pool's kernel command-line arguments.
+pub fn kernel_arguments(c: &Compilation, pool: &Pool) -> Vec<String> {
+    let host = &c.design.hosts[pool.hosts[0]];
+    let mut args = iommu(host.firmware.iommu, &host.system);
+    for HugePages { size, count } in &pool.hugepages {
+        args.push(format!("hugepagesz={}", page_size(*size)));
+        args.push(format!("hugepages={count}"));
+    }
+    args.extend(Ports::of(&c.design, pool).and_then(Ports::kernel_argument).map(str::to_owned));
+    args.extend(pool.kernel_args.iter().cloned());
+    args
+}
+
+/// Formats a HugePages size for the kernel command line.
+pub fn page_size(size: Quantity) -> &'static str {
+    if size.whole() >= 1 << 30 { "1G" } else { "2M" }
+}
+
+fn sysctl(pool: &Pool) -> String {
+    let mut out = String::from(
+        "# /etc/sysctl.d/90-aic.conf\n# what the kubelet demands with protectKernelDefaults\n\
+        vm.overcommit_memory = 1\nvm.panic_on_oom = 0\nkernel.panic = 10\n\
+        kernel.panic_on_oops = 1\nkernel.keys.root_maxkeys = 1000000\n\
+        kernel.keys.root_maxbytes = 25000000\n# routing of pods\nnet.ipv4.ip_forward = 1\n\
+        # the defaults run out at about 100 pods\nfs.inotify.max_user_instances = 8192\n\
+        fs.inotify.max_user_watches = 1048576\n",
+    );
+    if pool.role != PoolRole::ControlPlane {
+        out.push_str(
+            "# TCP to storage: ceilings only, the kernel still tunes itself\n\
+            net.core.rmem_max = 67108864\nnet.core.wmem_max = 67108864\n\
+            net.ipv4.tcp_rmem = 4096 131072 67108864\nnet.ipv4.tcp_wmem = 4096 65536 67108864\n\
+            net.core.netdev_max_backlog = 30000\n",
+        );
+    }
+    if pool.rdma.is_some() {
+        out.push_str(
+            "# page migration costs and breaks pinned RDMA regions\nkernel.numa_balancing = 0\n\
+            # data loaders map many files\nvm.max_map_count = 1048576\n",
+        );
+    }
+    // The last value of a key takes effect.
+    out.extend(pool.sysctls.iter().map(|(key, value)| format!("{key} = {value}\n")));
+    out
+}
+
+fn modprobe(c: &Compilation, pool: &Pool) -> String {
+    let mut out = String::from("# /etc/modprobe.d/90-aic.conf\n");
+    if pool.gpu.is_some() && c.design.gpu_vendor(pool) == GpuVendor::Nvidia {
+        out.push_str(
+            "# the GPU Operator loads NVIDIA's driver from a container: the in-tree driver must \
+            not take the GPU\nblacklist nouveau\noptions nouveau modeset=0\n",
+        );
+    }
+    out.push_str(pool.rdma.as_ref().map_or("", |rdma| netns_mode(rdma.mode)));
+    if out.lines().count() == 1 {
+        out.push_str("# nothing to set in this pool\n");
+    }
+    out
+}
+
+/// The module option that controls which network namespaces can see RDMA devices.
+fn netns_mode(mode: Rdma) -> &'static str {
+    if mode.exclusive() {
+        "# RDMA devices live in the pod's network namespace only (rdmaMode exclusive)\n\
+        options ib_core netns_mode=0\n"
+    } else {
+        "# pods share the RDMA devices of the host, which every network namespace sees\n\
+        options ib_core netns_mode=1\n"
+    }
+}
+
+fn table(c: &Compilation, pool: &Pool) -> String {
+    let networks = networks(c, pool);
+    let names: String =
+        networks.iter().map(|n| format!(",{}", c.design.networks[*n].name)).collect();
+    let mut out = format!("hostname,system,rack,bottom_u{names}\n");
+    pool.hosts.iter().for_each(|host| row(c, *host, &networks, &mut out));
+    out
+}
+
+/// The networks on which a pool's hosts have addresses. Pod addresses do not count.
+fn networks(c: &Compilation, pool: &Pool) -> Vec<NetworkId> {
+    let all = c.design.networks.ids().into_iter();
+    all.filter(|network| pool.hosts.iter().any(|host| has_address_on(c, *host, *network))).collect()
+}
+
+fn has_address_on(c: &Compilation, host: HostId, network: NetworkId) -> bool {
+    c.topology.address_on(host, network).is_some_and(|address| !address.of_pods)
+}
+
+fn row(c: &Compilation, host: HostId, networks: &[NetworkId], out: &mut String) {
+    let h = &c.design.hosts[host];
+    let rack = h.rack.map_or("", |rack| &c.design.racks[rack].name);
+    let _ =
+        write!(out, "{},{},{rack},{}", h.name, h.system.name, cell(c.topology.host_units[host]));
+    for network in networks {
+        let address = c.topology.address_on(host, *network);
+        let _ = write!(out, ",{}", cell(address.map(|address| address.address)));
+    }
+    out.push('\n');
+}
+
+/// Formats an optional CSV value.
+fn cell(value: Option<impl ToString>) -> String {
+    value.map_or(String::new(), |value| value.to_string())
+}

@@ -1,0 +1,146 @@
+//! The parts of `hosts/README.md` that describe the hardware: prerequisites and port names.
+
+use std::fmt::Write as _;
+
+use super::super::network::host_port;
+use crate::generate::Compilation;
+use crate::language::design::devices::Ports;
+use crate::language::design::devices::identity::{Naming, PortIdentity};
+use crate::language::design::devices::layouts::Rail;
+use crate::language::design::{Family, GpuVendor, Pool, PortRef, Runtime};
+
+/// The requirements for the host images. `software` names what the install steps download.
+pub fn prerequisites(c: &Compilation, software: &str) -> String {
+    let os = c.design.cluster.os;
+    let (network, source) = match os.family() {
+        Family::Rhel => (", NetworkManager", "The steps download"),
+        Family::Flatcar => ("", "The image must also provide"),
+        Family::Ubuntu | Family::Talos | Family::Rhcos => {
+            (", netplan, systemd-resolved", "The steps download")
+        }
+    };
+    let mut out = format!(
+        "## Prerequisites\n\nEach host needs the operating system `{os}` with cgroup v2{network} \
+        and time synchronization. \
+        {source} {software}.\n",
+    );
+    out.extend(super::nics::note(c));
+    for pool in c.design.pools.iter().filter(|pool| !pool.hosts.is_empty()) {
+        for software in pool_prerequisites(c, pool) {
+            let _ =
+                writeln!(out, "\nThe image for pool `{}` must also provide {software}.", pool.name);
+        }
+    }
+    out
+}
+
+/// The ports of each system that has RDMA.
+pub fn rails(c: &Compilation) -> String {
+    let mut tables: Vec<String> = Vec::new();
+    for ports in Ports::all(&c.design) {
+        let table = port_table(c, ports);
+        if !tables.contains(&table) {
+            tables.push(table);
+        }
+    }
+    tables.concat()
+}
+
+/// The software that a pool's hosts need and that no operator in the bundle installs.
+fn pool_prerequisites(c: &Compilation, pool: &Pool) -> Vec<String> {
+    let (cluster, mut out) = (&c.design.cluster, Vec::new());
+    if super::roce::script(c, pool).is_some() {
+        out.push(
+            "NVIDIA's DOCA-OFED driver and the package `mlnx-tools`, which contains `mlnx_qos` and \
+            `cma_roce_tos`"
+                .into(),
+        );
+    }
+    match (c.design.gpu_vendor(pool), &pool.gpu) {
+        (GpuVendor::Nvidia, Some(gpu)) if cluster.host_gpu_driver && !pool.passes_gpus() => {
+            out.push(format!("NVIDIA driver {}", gpu.driver))
+        }
+        (GpuVendor::Amd, Some(gpu)) if cluster.mirror.is_none() || cluster.host_gpu_driver => {
+            out.push(format!("the amdgpu driver from ROCm {}", gpu.driver))
+        }
+        (GpuVendor::Intel, Some(gpu)) => out.push(format!(
+            "the Gaudi driver and firmware {}, and habana-container-runtime as the containerd \
+            runtime handler `habana`",
+            gpu.driver
+        )),
+        (GpuVendor::Nvidia | GpuVendor::Amd | GpuVendor::Intel, _) => {}
+    }
+    match pool.runtime {
+        Runtime::Default | Runtime::Kata => {}
+        Runtime::Confidential => out.push(
+            "firmware and a kernel that support confidential VMs (SEV-SNP or TDX). It must not \
+            contain a GPU driver"
+                .into(),
+        ),
+        Runtime::Gvisor if pool.gpu.is_some() => out.push(
+            "runsc with `nvproxy`, containerd-shim-runsc-v1, and the containerd runtime handler \
+            `runsc` (see gvisor.dev, GPU support)"
+                .into(),
+        ),
+        Runtime::Gvisor => out.push(
+            "runsc, containerd-shim-runsc-v1, and the containerd runtime handler `runsc` (see \
+            gvisor.dev, containerd quick start)"
+                .into(),
+        ),
+    }
+    out
+}
+
+/// A table of all names for each rail. RDMA devices and chassis ports are not in rail order.
+fn port_table(c: &Compilation, ports: Ports) -> String {
+    let rails = &ports.layout.rails;
+    let mut out = format!(
+        "\n## Rails of {}\n\n| Rail | Nearest GPU | Path to GPU | NUMA node | RDMA device | Linux \
+        interface | PCI address | Chassis port |\n|---|---|---|---|---|---|---|---|\n",
+        ports.system().name
+    );
+    out.extend(rails.chunk_by(|a, b| a.index == b.index).map(|planes| row(c, planes)));
+    if rails.iter().any(|rail| rail.identity.naming == Naming::Assigned) {
+        out += "\n\\* The network configuration assigns this name to the port with the MAC address \
+            in `nics.csv`.\n";
+    }
+    out
+}
+
+/// The table row for a rail, given its port on each plane.
+fn row(c: &Compilation, planes: &[Rail]) -> String {
+    let cell = |name_of: fn(&PortIdentity) -> Option<&String>| {
+        let names = planes.iter().map(|rail| Some(format!("`{}`", name_of(&rail.identity)?)));
+        or_dash(names.collect::<Option<Vec<_>>>().map(|names| names.join(", ")))
+    };
+
+    let rail = &planes[0];
+    format!(
+        "| {} | {} | {} | {}{} | {} | {} |\n",
+        rail.index,
+        affinity_cells(c, rail.port),
+        cell(|port| port.rdma_device.as_ref()),
+        cell(|port| (port.naming != Naming::Unknown).then_some(&port.interface)),
+        if rail.identity.naming == Naming::Assigned { " *" } else { "" },
+        cell(|port| port.pci_address.as_ref()),
+        host_port(c, rail.port),
+    )
+}
+
+fn or_dash(value: Option<String>) -> String {
+    value.unwrap_or_else(|| "–".to_owned())
+}
+
+/// The cells for a port's nearest GPU, the PCIe path to that GPU, and the port's NUMA node.
+fn affinity_cells(c: &Compilation, port: PortRef) -> String {
+    let system = &c.design.hosts[port.host].system;
+    let graph = c.topology.graph(system);
+    let nearest =
+        graph.and_then(|g| system.gpus().map(|(gpu, _)| (g.path(gpu, port.device), gpu)).min());
+    format!(
+        "{} | {} | {}",
+        or_dash(nearest.map(|(_, gpu)| system.devices[gpu as usize].flat())),
+        or_dash(nearest.map(|(path, _)| path.text())),
+        or_dash(graph.and_then(|g| g.numa(port.device)).map(|n| n.to_string())),
+    )
+}

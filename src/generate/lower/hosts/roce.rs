@@ -1,0 +1,94 @@
+//! Generates `roce.sh`, which sets DSCP trust, PFC and ECN on RDMA ports to match the switches.
+
+use super::{HostFile, nic};
+use crate::generate::Compilation;
+use crate::language::design::devices::layouts::{Layout, Rail};
+use crate::language::design::{Congestion, Pool};
+use crate::plan::nodes::resources::holds_firmware;
+use crate::support::base::escape::shell_word;
+
+const HEAD: &str = "#!/bin/sh\n# RoCE as the switches run it (network/switches): packets are \
+    sorted by DSCP, one priority is paused, RDMA carries the mark.\n\
+    # Run once a boot, before pods: a unit after network-online.target.\nset -eu\n";
+
+/// Returns the script if one of the pool's fabrics configures congestion control.
+pub(super) fn script(c: &Compilation, pool: &Pool) -> Option<HostFile> {
+    if holds_firmware(&c.design, pool) {
+        return None; // The NIC Configuration Operator applies these settings.
+    }
+    let commands = commands(c, pool);
+    (!commands.is_empty()).then(|| HostFile::boot("roce.sh", HEAD.to_owned() + &commands))
+}
+
+/// If the server models of the pool differ, a host finds its own by the interfaces that it has. A
+/// list of host names would change the script of all hosts whenever one is added.
+fn commands(c: &Compilation, pool: &Pool) -> String {
+    let of_layout = |layout: &Layout, trusts_names: bool| -> String {
+        layout.rails.iter().filter_map(|rail| settings(c, rail, trusts_names)).collect()
+    };
+
+    let mut layouts = Vec::from_iter(c.design.layouts.of(pool));
+    layouts.retain(|layout| !layout.rails.is_empty());
+    for trusts_names in [true, false] {
+        let mut variants = Vec::from_iter(layouts.iter().map(|own| of_layout(own, trusts_names)));
+        variants.dedup();
+        if variants.len() <= 1 {
+            return variants.concat();
+        }
+    }
+
+    let mut out = String::from(HAS_PORTS);
+    layouts.sort_by_key(|layout| std::cmp::Reverse(layout.rails.len()));
+    for layout in layouts {
+        let names = Vec::from_iter(layout.rails.iter().map(|r| shell_word(&r.identity.interface)));
+        out += &format!("\nif has_ports {}; then\n", names.join(" "));
+        out.extend(of_layout(layout, false).lines().map(|line| format!("  {line}\n")));
+        out += "  exit\nfi\n";
+    }
+    out + "\necho 'roce.sh: this host lacks a rail interface; see hosts/README.md' >&2\nexit 1\n"
+}
+
+const HAS_PORTS: &str = "\nhas_ports() {\n  for port; do\n    \
+    [ -e \"/sys/class/net/$port\" ] || return 1\n  done\n}\n";
+
+/// The commands for a port. Unless `trusts_names` is set, they look up the RDMA device in sysfs.
+fn settings(c: &Compilation, rail: &Rail, trusts_names: bool) -> Option<String> {
+    let congestion = c.design.fabrics[rail.fabric].congestion()?;
+    nic(c, rail.port).filter(|nic| nic.has_nvidia_tools())?;
+    let name = shell_word(&rail.identity.interface);
+    let device = match rail.identity.rdma_device.as_ref().filter(|_| trusts_names) {
+        Some(device) => shell_word(device).into_owned(),
+        None => format!("\"$(basename /sys/class/net/{name}/device/infiniband/*)\""),
+    };
+
+    let mut out = qos_commands(congestion, &name, &device);
+    if congestion.ecn {
+        out += &ecn_commands(congestion.pfc_priority, &name);
+    }
+    Some(out)
+}
+
+/// The commands that set the DSCP value of RDMA traffic and map it to the PFC priority.
+fn qos_commands(congestion: &Congestion, name: &str, device: &str) -> String {
+    let Congestion { pfc_priority, dscp, .. } = congestion;
+    let class = congestion.traffic_class();
+    format!(
+        "mlnx_qos -i {name} --trust dscp --pfc {} --dscp2prio set,{dscp},{pfc_priority}\n\
+        echo {class} > /sys/class/infiniband/{device}/tc/1/traffic_class\n\
+        cma_roce_tos -d {device} -t {class}\n",
+        pfc_mask(*pfc_priority)
+    )
+}
+
+/// Formats the PFC mask, which has one bit per priority.
+fn pfc_mask(priority: i64) -> String {
+    let bits: Vec<&str> = (0..8).map(|p| if p == priority { "1" } else { "0" }).collect();
+    bits.join(",")
+}
+
+fn ecn_commands(priority: i64, name: &str) -> String {
+    format!(
+        "echo 1 > /sys/class/net/{name}/ecn/roce_np/enable/{priority}\n\
+        echo 1 > /sys/class/net/{name}/ecn/roce_rp/enable/{priority}\n"
+    )
+}

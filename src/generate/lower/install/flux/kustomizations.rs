@@ -1,0 +1,229 @@
+//! The Flux Kustomizations that apply the directories of a bundle.
+//!
+//! Source: fluxcd/kustomize-controller 1.9.4, internal/controller/kustomization_controller.go.
+
+use serde_json::json;
+
+use super::super::contents::{Contents, Entry, annotation_patch, job_kinds, keep_finished_jobs};
+use super::super::in_repository;
+use super::super::order::{Directory, Order};
+use super::super::units::{Graph, Part, Unit};
+use super::{NAMESPACE, object};
+use crate::generate::Compilation;
+use crate::generate::lower::kinds::flux::{Kustomization, KustomizationSpec, Name, Reference};
+use crate::generate::lower::kinds::{InlinePatch, PatchSelector, non_empty};
+use crate::generate::lower::object::{Document, ObjectBuilder};
+use crate::generate::lower::protect;
+use crate::plan::addons::operators::Wave;
+use crate::support::base::folder::Folder;
+
+/// The annotation that says whether Flux applies an object.
+const APPLY: &str = "kustomize.toolkit.fluxcd.io/ssa";
+
+/// Selects the objects for which the user has not said how Flux applies them.
+const UNDECIDED: &str = "!kustomize.toolkit.fluxcd.io/ssa,!kustomize.toolkit.fluxcd.io/force";
+
+const RUNTIMES: [&str; 2] = ["TrainingRuntime", "ClusterTrainingRuntime"];
+
+const OPERATORS: &str = "operators";
+const OWN_CHARTS: &str = "addons";
+
+pub(super) struct Writer<'a> {
+    c: &'a Compilation,
+    contents: Contents,
+    documents: Vec<Document>,
+}
+
+impl<'a> Writer<'a> {
+    pub fn new(c: &'a Compilation, contents: Contents) -> Self {
+        Self { c, contents, documents: Vec::new() }
+    }
+
+    /// One Kustomization for each directory of the graph, and two for the releases.
+    pub fn units(mut self, graph: &Graph) -> Vec<Document> {
+        for unit in &graph.units {
+            let Some(directory) = unit.directory() else { continue };
+
+            let mut spec = self.spec(&directory.path, needs_of(graph, [unit], &directory.name));
+            if directory.folder == Some(Folder::Workloads) {
+                spec.deletion_policy = "MirrorPrune";
+            }
+            self.add_directory(directory, spec);
+        }
+
+        for name in [OPERATORS, OWN_CHARTS] {
+            let members = Vec::from_iter(
+                graph.units.iter().filter(|unit| unit.release().is_some() && owner(unit) == name),
+            );
+            if name == OPERATORS || !members.is_empty() {
+                let needs = needs_of(graph, members, name);
+                self.add(name, self.spec(&format!("install/flux/{name}"), needs));
+            }
+        }
+
+        self.add_former_owner();
+        self.finish()
+    }
+
+    /// The layout before `defaults 5`, in which each Kustomization waits for the previous one.
+    pub fn chain(mut self, order: &Order, has_own_charts: bool) -> Vec<Document> {
+        let releases = |name: &str| Directory {
+            name: name.into(),
+            path: format!("install/flux/{name}"),
+            folder: None,
+        };
+        let mut directories = order.directories();
+        directories.insert(1, releases(OPERATORS));
+        if has_own_charts {
+            directories.insert(directories.len() - 1, releases(OWN_CHARTS));
+        }
+
+        let mut previous = None;
+        for directory in directories {
+            let spec = KustomizationSpec {
+                retry_interval: "2m",
+                timeout: "30m",
+                prune: directory.folder != Some(Folder::Namespaces),
+                wait: matches!(directory.folder, None | Some(Folder::Namespaces)),
+                ..self.spec(&directory.path, Vec::from_iter(previous.clone()))
+            };
+            self.add_directory(&directory, spec);
+
+            // An empty directory only deletes, so nothing waits for it.
+            if directory.folder.is_none_or(|folder| order.has(folder)) {
+                previous = Some(directory.name);
+            }
+        }
+        self.finish()
+    }
+
+    fn finish(mut self) -> Vec<Document> {
+        let reason = "`flux bootstrap` creates the GitRepository `flux-system`. The design's \
+            `bundle_path` sets the bundle's location in that repository.";
+        self.documents[0].reasons.push((String::new(), reason.into()));
+        self.documents
+    }
+
+    fn spec(&self, path: &str, needs: Vec<String>) -> KustomizationSpec {
+        KustomizationSpec {
+            path: format!("./{}", in_repository(self.c, path)),
+            source_ref: Reference { kind: "GitRepository", name: NAMESPACE.into() },
+            interval: "10m",
+            retry_interval: "1m",
+            timeout: "5m",
+            depends_on: non_empty(needs.into_iter().map(|name| Name { name }).collect()),
+            prune: true,
+            deletion_policy: "Orphan",
+            wait: false,
+            patches: None,
+        }
+    }
+
+    fn document(&self, name: &str, spec: KustomizationSpec) -> Document {
+        let builder = ObjectBuilder { design: &self.c.design };
+        object(&builder, name, Kustomization { spec, ..Default::default() })
+    }
+
+    fn add(&mut self, name: &str, spec: KustomizationSpec) {
+        self.documents.push(self.document(name, spec));
+    }
+
+    fn add_directory(&mut self, directory: &Directory, mut spec: KustomizationSpec) {
+        let entries = self.contents.of(&directory.path);
+
+        // Flux tries all objects before it creates any, and a TrainJob is refused without its
+        // runtime. The runtime then passes to the main Kustomization.
+        if entries.iter().any(|entry| RUNTIMES.contains(&&*entry.kind.name)) {
+            let name = format!("prepare-{}", directory.name);
+            let first =
+                KustomizationSpec { prune: false, patches: Some(only_runtimes()), ..spec.clone() };
+            let document = self.document(&name, first).because(
+                "/spec/patches",
+                "Only create the missing TrainingRuntimes, without which a TrainJob is refused.",
+            );
+            self.documents.push(document);
+            spec.depends_on = Some(vec![Name { name }]);
+        }
+
+        spec.patches = non_empty(patches(&entries));
+        let document = self.document(&directory.name, spec).because_if_set(
+            "/spec/patches",
+            "Submit each job once, and never delete an object that holds data.",
+        );
+        self.documents.push(document);
+    }
+
+    /// Flux deletes an object only if it has the label of the Kustomization, and does not relabel a
+    /// job that it submits once. So the Kustomization that applied all workloads stays. It still
+    /// lists them, and therefore deletes nothing that a unit has not taken over yet.
+    fn add_former_owner(&mut self) {
+        let directory = Directory::of(Folder::Workloads);
+        let spec = KustomizationSpec {
+            interval: "1h",
+            patches: Some(vec![ignore_all()]),
+            ..self.spec(&directory.path, Vec::new())
+        };
+
+        let document = self.document(&directory.name, spec).because(
+            "/spec/patches",
+            "Apply nothing. Only delete the removed objects that were applied before `defaults 5`.",
+        );
+        self.documents.push(document);
+    }
+}
+
+/// The name of the Kustomization that applies a unit.
+fn owner<'u>(unit: &'u Unit) -> &'u str {
+    match &unit.part {
+        Part::Directory(directory) => &directory.name,
+        Part::Release(release) if release.wave == Wave::User => OWN_CHARTS,
+        Part::Release(_) => OPERATORS,
+    }
+}
+
+/// The other Kustomizations that the units of the Kustomization `name` need.
+fn needs_of<'u>(
+    graph: &Graph,
+    units: impl IntoIterator<Item = &'u Unit<'u>>,
+    name: &str,
+) -> Vec<String> {
+    let mut names = Vec::new();
+    for unit in units {
+        for needed in graph.needs(unit).into_iter().map(owner) {
+            if needed != name && !names.iter().any(|known| known == needed) {
+                names.push(needed.to_owned());
+            }
+        }
+    }
+    names
+}
+
+fn patches(entries: &[&Entry]) -> Vec<InlinePatch> {
+    let mut patches = keep_finished_jobs(entries, UNDECIDED);
+    for kind in job_kinds(entries) {
+        let target =
+            PatchSelector { annotation_selector: Some(UNDECIDED.into()), ..kind.selector() };
+        patches.push(annotation_patch(target, json!({ APPLY: "IfNotPresent" })));
+    }
+
+    // A later version of a manifest can gain any of these kinds.
+    if entries.iter().any(|entry| !entry.is_generated) {
+        let (key, value) = protect::FLUX;
+        patches.push(annotation_patch(any_of(protect::kept_kinds()), json!({ key: value })));
+    }
+    patches
+}
+
+fn only_runtimes() -> Vec<InlinePatch> {
+    vec![ignore_all(), annotation_patch(any_of(RUNTIMES), json!({ APPLY: "IfNotPresent" }))]
+}
+
+fn ignore_all() -> InlinePatch {
+    let all = PatchSelector { name: Some(".*".into()), ..Default::default() };
+    annotation_patch(all, json!({ APPLY: "Ignore" }))
+}
+
+fn any_of(kinds: impl IntoIterator<Item = &'static str>) -> PatchSelector {
+    let kind = format!("({})", Vec::from_iter(kinds).join("|"));
+    PatchSelector { kind: Some(kind), ..Default::default() }
+}

@@ -1,0 +1,145 @@
+//! Generates `install/ready.sh`, which waits until the installed bundle works.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+
+use serde_json::Value;
+
+use super::super::secrets::{self, Required, Use};
+use super::super::{Artifacts, Content};
+use crate::generate::Compilation;
+use crate::language::design::{Protocol, Route};
+use crate::support::base::bundle_path::BundlePath;
+use crate::support::base::escape::shell_word;
+use crate::support::base::folder::Folder;
+
+/// The API group and kind of each object that the script waits for, and the function that reads
+/// its state.
+const KINDS: [(&str, &str, &str); 20] = [
+    ("", "PersistentVolumeClaim", "volume"),
+    ("apps", "Deployment", "pods"),
+    ("apps", "StatefulSet", "pods"),
+    ("apps", "DaemonSet", "pods"),
+    ("leaderworkerset.x-k8s.io", "LeaderWorkerSet", "available"),
+    ("serving.kserve.io", "InferenceService", "ready"),
+    ("ray.io", "RayService", "ready"),
+    ("ray.io", "RayCluster", "operator"),
+    ("nvidia.com", "ClusterPolicy", "operator"),
+    ("nvidia.com", "NVIDIADriver", "operator"),
+    ("mellanox.com", "NicClusterPolicy", "operator"),
+    ("cert-manager.io", "Certificate", "ready"),
+    ("gateway.networking.k8s.io", "Gateway", "programmed"),
+    ("gateway.networking.k8s.io", "HTTPRoute", "route"),
+    ("gateway.networking.k8s.io", "GRPCRoute", "route"),
+    ("batch", "Job", "job"),
+    ("jobset.x-k8s.io", "JobSet", "job"),
+    ("batch.volcano.sh", "Job", "job"),
+    ("trainer.kubeflow.org", "TrainJob", "job"),
+    ("ray.io", "RayJob", "job"),
+];
+
+/// Writes the script. Must run after the patches, which can rename and delete objects.
+pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
+    let required = secrets::required(c);
+    let (mut infrastructure, mut workloads) = (Vec::new(), Vec::new());
+    let mut namespaces = BTreeSet::new();
+    for (path, content) in artifacts.files.iter().filter(|file| file.0.starts_with("kubernetes/")) {
+        let Content::Documents(documents) = content else { continue };
+        for object in documents.iter().map(|document| &document.value) {
+            let Some(line) = object_line(object, &required) else { continue };
+            if BundlePath(path).is_in(Folder::Workloads) {
+                namespaces.extend(object["metadata"]["namespace"].as_str());
+                workloads.push(line);
+            } else {
+                infrastructure.push(line);
+            }
+        }
+    }
+    workloads.extend(c.design.routes().iter().map(|route| request_line(route, &required)));
+    let needs = |entry: &Required| {
+        let kind = entry.kind.split(' ').next().unwrap_or_default();
+        words(["needs", kind, &entry.namespace, &entry.name, &entry.command()])
+    };
+    let for_addons = names(&required, |entry| entry.usage == Use::Addon);
+    let releases = c.addons.releases.iter().filter(|release| release.catalogued.is_none());
+    let addons: BTreeSet<&str> = releases.map(|release| &*release.chart.namespace).collect();
+    let addons = addons.iter().filter(|name| !name.is_empty());
+    // A private load balancer in a cloud is usually out of reach for the administrator's machine.
+    let unreachable =
+        if c.design.cluster.distribution.is_cloud() { "unchecked" } else { "waiting" };
+    let mut out = format!(
+        "unreachable={unreachable}\nworkload_namespaces={}\n",
+        shell_word(&Vec::from_iter(namespaces).join(" "))
+    );
+    for (name, lines) in [
+        ("prerequisites", required.iter().map(needs).collect()),
+        ("addons", addons.map(|name| words(["addon", name, &for_addons])).collect()),
+        ("infrastructure", infrastructure),
+        ("devices", super::devices::lines(c)),
+        ("workloads", workloads),
+    ] {
+        let body = if lines.is_empty() { ":".into() } else { lines.join("\n  ") };
+        let _ = writeln!(out, "{name}() {{\n  {body}\n}}");
+    }
+    artifacts.text("install/ready.sh", include_str!("ready.sh").replace("# @DESIGN@", &out));
+}
+
+pub(super) fn words<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
+    let quoted = |word: &str| if word.is_empty() { "''".into() } else { shell_word(word).into() };
+    words.into_iter().map(quoted).collect::<Vec<String>>().join(" ")
+}
+
+/// The matching Secrets and ConfigMaps, as `namespace/name`.
+fn names(required: &[Required], matches: impl Fn(&Required) -> bool) -> String {
+    let matching = required.iter().filter(|entry| matches(entry));
+    Vec::from_iter(matching.map(|entry| format!("{}/{}", entry.namespace, entry.name))).join(" ")
+}
+
+fn object_line(object: &Value, required: &[Required]) -> Option<String> {
+    let group = object["apiVersion"].as_str()?.rsplit_once('/').map_or("", |(group, _)| group);
+    let &(_, kind, function) =
+        KINDS.iter().find(|row| row.0 == group && object["kind"] == row.1)?;
+    let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
+    let resource = format!("{}.{group}", kind.to_lowercase());
+    let name =
+        format!("{}/{}", resource.trim_end_matches('.'), object["metadata"]["name"].as_str()?);
+    let text = if required.is_empty() { String::new() } else { object.to_string() };
+    let is_gateway = matches!(group, "gateway.networking.k8s.io" | "cert-manager.io");
+    let needs = names(required, |entry| match entry.usage {
+        Use::Addon => function == "volume" || text.contains("\"persistentVolumeClaim\""),
+        Use::Certificate => is_gateway,
+        Use::Login => is_gateway && entry.namespace == namespace,
+        Use::Pod => entry.namespace == namespace && text.contains(&format!("\"{}\"", entry.name)),
+    });
+    Some(words(["object", function, namespace, &name, &needs]))
+}
+
+fn request_line(route: &Route, required: &[Required]) -> String {
+    let Route { gateway, workload, port, .. } = route;
+    let (namespace, object) = if gateway.controller.reads_ingresses() {
+        (&*workload.namespace, format!("ingress/{}", route.name()))
+    } else {
+        let (namespace, name) = gateway.parent();
+        (namespace, format!("gateway.gateway.networking.k8s.io/{name}"))
+    };
+    let scheme = match (port.protocol, &gateway.certificate) {
+        (Protocol::Grpc | Protocol::Tcp, _) => "tcp",
+        (Protocol::Http, Some(_)) => "https",
+        (Protocol::Http, None) => "http",
+    };
+    // The gateway forwards only the paths under the prefix.
+    let paths = route.paths();
+    let prefix = paths[0].trim_end_matches('/');
+    let is_routed = |path: &&str| path.starts_with(&format!("{prefix}/"));
+    let health = port.health.as_deref().filter(is_routed).filter(|_| port.models.is_empty());
+    let needs = names(required, |entry| {
+        matches!(entry.usage, Use::Addon | Use::Certificate)
+            || entry.namespace == workload.namespace
+    });
+    let (title, number) = (format!("port {} of {}", port.name, route.service), route.outer_port());
+    let (host, number) = (port.host.as_deref().unwrap_or_default(), number.to_string());
+    let callers: Vec<String> = route.callers().iter().map(ToString::to_string).collect();
+    let start = ["check", &title, &needs, namespace, "request", &object, scheme, host, &number];
+    let end = [prefix, health.unwrap_or_default()];
+    words(start.into_iter().chain(end).chain(callers.iter().map(String::as_str)))
+}

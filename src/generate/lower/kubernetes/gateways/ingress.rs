@@ -1,0 +1,64 @@
+//! Generates Ingresses for an existing ingress controller.
+
+use serde_json::json;
+
+use super::{GatewayRoutes, timeout_seconds};
+use crate::generate::lower::kinds::StringMap;
+use crate::generate::lower::kinds::gateways::Ingress;
+use crate::generate::lower::object::Document;
+use crate::language::design::{GatewayController, Protocol, Route};
+
+pub fn route(ctx: &GatewayRoutes, route: &Route) -> Document {
+    let (gateway, port) = (ctx.gateway, &route.port);
+    // The port names of a chart's Service are unknown.
+    let is_chart =
+        ctx.input.design().addon_backends().any(|backend| std::ptr::eq(backend, route.workload));
+    let target =
+        if is_chart { json!({ "number": port.number }) } else { json!({ "name": port.name }) };
+    let backend = json!({ "service": { "name": route.backend(), "port": target } });
+    let rule = |path| json!({ "path": path, "pathType": "Prefix", "backend": backend });
+    let paths = Vec::from_iter(route.paths().into_iter().map(rule));
+    let tls = gateway
+        .certificate_secret()
+        .map(|name| json!([{ "hosts": [port.host], "secretName": name }]));
+    let ingress = Ingress::of(json!({
+        "ingressClassName": gateway.class, "tls": tls,
+        "rules": [{ "host": port.host, "http": { "paths": paths } }],
+    }));
+    let ingress = ctx.route_object(route, &route.name(), ingress);
+    annotations(ctx, route).iter().fold(ingress, |doc, (key, text)| doc.annotation(key, text))
+}
+
+fn annotations(ctx: &GatewayRoutes, route: &Route) -> StringMap {
+    let mut all = StringMap::new();
+    if ctx.gateway.controller == GatewayController::Nginx {
+        all.extend(
+            nginx(ctx, route)
+                .map(|(key, text)| (format!("nginx.ingress.kubernetes.io/{key}"), text)),
+        );
+    } else if ctx.input.design().cluster.distribution.is_platform() {
+        all.insert(
+            "haproxy.router.openshift.io/timeout".into(),
+            format!("{}s", timeout_seconds(route)),
+        );
+    }
+    all.extend(ctx.gateway.annotations.clone());
+    all
+}
+
+/// By default, ingress-nginx times out after one minute and limits request bodies to 1 MB. Source:
+/// kubernetes.github.io/ingress-nginx, "Annotations".
+fn nginx(ctx: &GatewayRoutes, route: &Route) -> impl Iterator<Item = (&'static str, String)> {
+    let ranges: Vec<String> = ctx.clients(route).iter().map(ToString::to_string).collect();
+    let all = [
+        ("proxy-read-timeout", Some(timeout_seconds(route).to_string())),
+        ("proxy-send-timeout", Some(timeout_seconds(route).to_string())),
+        ("proxy-buffering", Some("off".into())),
+        ("proxy-body-size", Some(route.port.max_body.map_or(0, |size| size.whole()).to_string())),
+        ("whitelist-source-range", (!ranges.is_empty()).then(|| ranges.join(","))),
+        ("backend-protocol", (route.port.protocol == Protocol::Grpc).then(|| "GRPC".into())),
+        ("auth-type", route.secret().map(|_| "basic".into())),
+        ("auth-secret", route.secret()),
+    ];
+    all.into_iter().filter_map(|(key, text)| Some((key, text?)))
+}

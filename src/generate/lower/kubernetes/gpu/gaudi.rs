@@ -1,0 +1,51 @@
+//! Deploys the Intel Gaudi device plugin. Sources: HabanaAI/habanalabs-k8s-device-plugin and
+//! docs.habana.ai, Kubernetes installation.
+
+use k8s_openapi::api::core::v1::{Affinity, Container, PodSpec, SecurityContext};
+
+use super::super::super::Artifacts;
+use super::super::super::kinds::pool_affinity;
+use super::super::Input;
+use super::super::pods::{daemon_set, host_path_volume, mount};
+use super::{GpuPool, pool_tolerations, vendor_pools};
+use crate::language::design::GpuVendor;
+use crate::support::versions;
+
+const NAME: &str = "habanalabs-device-plugin";
+/// The kubelet's device plugin directory.
+const PLUGINS: &str = "/var/lib/kubelet/device-plugins";
+
+/// Generates one device plugin DaemonSet for all Gaudi pools.
+pub(super) fn lower(input: &Input, artifacts: &mut Artifacts) {
+    let pools: Vec<GpuPool> = vendor_pools(input, GpuVendor::Intel).collect();
+    let Some((_, first, _)) = pools.first() else { return };
+    let set = daemon_set("name", NAME, pod(input, &pools));
+    let document = input.maker.namespaced((&first.at, "gpu"), "kube-system", NAME, set).because(
+        "",
+        "Advertises habana.ai/gaudi on every Gaudi node. The host OS image must include the \
+        driver, firmware and habana-container-runtime.",
+    );
+    artifacts.objects("kubernetes/gpu/gaudi-device-plugin.yaml", vec![document]);
+}
+
+fn pod(input: &Input, pools: &[GpuPool]) -> PodSpec {
+    let nodes = pool_affinity(input.design(), pools.iter().map(|(_, pool, _)| *pool));
+    PodSpec {
+        priority_class_name: Some("system-node-critical".into()),
+        affinity: Some(Affinity { node_affinity: Some(nodes), ..Default::default() }),
+        tolerations: Some(pool_tolerations(input, pools)),
+        containers: vec![plugin()],
+        volumes: Some(vec![host_path_volume("device-plugins", PLUGINS, None)]),
+        ..Default::default()
+    }
+}
+
+fn plugin() -> Container {
+    Container {
+        name: "plugin".into(),
+        image: Some(versions::GAUDI_PLUGIN.into()),
+        security_context: Some(SecurityContext { privileged: Some(true), ..Default::default() }),
+        volume_mounts: Some(vec![mount("device-plugins", PLUGINS)]),
+        ..Default::default()
+    }
+}

@@ -1,0 +1,74 @@
+//! The ResourceClaimTemplates for the users of a queue, who cannot create any.
+
+use std::collections::BTreeSet;
+
+use super::super::Input;
+use super::dra::{devices, template};
+use crate::generate::lower::Artifacts;
+use crate::language::design::{Design, PoolId, Queue};
+use crate::plan::nodes::dra::Claim;
+use crate::plan::nodes::resources::{claims_gpus, gpus};
+use crate::plan::objects::object::Document;
+
+/// A template for one number of GPUs. Users write its name into their jobs, so it has no checksum.
+pub(crate) struct UserClaim<'a> {
+    pub name: String,
+    pub pool: PoolId,
+    pub claim: Claim<'a>,
+}
+
+impl<'a> UserClaim<'a> {
+    pub fn all(design: &'a Design, queue: &Queue) -> Vec<Self> {
+        let mut all = Vec::new();
+        for &id in &queue.pools {
+            let pool = &design.pools[id];
+            let counts = if claims_gpus(pool) {
+                let hosts = pool.unlike_hosts().iter();
+                1..=hosts
+                    .flat_map(|host| gpus(design, pool, *host).into_values())
+                    .max()
+                    .unwrap_or(0) as i64
+            } else {
+                0..=0
+            };
+
+            for count in counts {
+                all.extend(
+                    [false, true].into_iter().filter_map(|rdma| Self::new(design, id, count, rdma)),
+                );
+            }
+        }
+        all
+    }
+
+    fn new(design: &'a Design, id: PoolId, gpus: i64, rdma: bool) -> Option<Self> {
+        let pool = &design.pools[id];
+        let claim = Claim::of(design, pool, gpus, rdma)?;
+        if rdma && claim.rails.is_empty() {
+            return None;
+        }
+
+        let count = if gpus > 0 { format!("-{gpus}-gpu") } else { String::new() };
+        let name = format!("{}{count}{}", pool.name, if rdma { "-rdma" } else { "" });
+        Some(Self { name, pool: id, claim })
+    }
+
+    pub fn document(&self, input: &Input, queue: &Queue) -> Document {
+        let design = input.design();
+        let object = template(devices(design, &design.pools[self.pool], &self.claim));
+        input.maker.namespaced(&queue.at, &queue.namespace, &self.name, object)
+    }
+}
+
+pub(super) fn lower(input: &Input, artifacts: &mut Artifacts) {
+    let mut written = BTreeSet::new();
+    let mut documents = Vec::new();
+    for queue in input.design().queues.iter() {
+        for claim in UserClaim::all(input.design(), queue) {
+            if written.insert((&queue.namespace, claim.name.clone())) {
+                documents.push(claim.document(input, queue));
+            }
+        }
+    }
+    artifacts.objects("kubernetes/policy/devices.claims.yaml", documents);
+}

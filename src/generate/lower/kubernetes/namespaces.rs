@@ -1,0 +1,369 @@
+//! Generates `namespaces/` for operators, queues, workloads and user manifests.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use k8s_openapi::api::core::v1::Namespace;
+
+use super::super::Artifacts;
+use super::super::object::Document;
+use super::Input;
+use crate::generate::Compilation;
+use crate::k8s::manifests::Manifest;
+use crate::language::design::GATEWAYS;
+use crate::language::design::{Allocation, Design, Existing, Origin, PodSecurity, Queue, Workload};
+use crate::plan::addons::Chart;
+use crate::plan::addons::Release;
+use crate::plan::addons::operators::kueue;
+use crate::plan::flows::uses_own_namespace;
+use crate::support::versions;
+
+const ADMIN_ACCESS: &str = "resource.kubernetes.io/admin-access";
+/// The label that makes OpenShift's built-in Prometheus monitor a namespace.
+const PLATFORM_MONITORING: &str = "openshift.io/cluster-monitoring";
+/// The namespace for monitoring objects that do not belong to an exporter.
+const MONITORING: &str = "monitoring";
+const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
+
+/// Describes how queues and workloads use a namespace.
+#[derive(Clone, Copy)]
+pub struct Tenancy<'a> {
+    /// Whether pods lock memory for RDMA, which requires the `privileged` Pod Security level.
+    pub locking: bool,
+    /// Whether a queue uses the namespace.
+    pub queued: bool,
+    /// The first declaration that uses the namespace.
+    pub at: &'a Origin,
+}
+
+impl<'a> Tenancy<'a> {
+    fn for_queue(design: &Design, queue: &'a Queue) -> Self {
+        let locking = queue.pools.iter().any(|p| design.pools[*p].rdma.is_some());
+        Self { locking, queued: true, at: &queue.at }
+    }
+
+    fn for_workload(workload: &'a Workload) -> Self {
+        Self { locking: workload.rdma, queued: false, at: &workload.at }
+    }
+}
+
+/// The namespaces of queues and workloads, by name.
+pub fn workload_namespaces<'a>(input: &Input<'a>) -> BTreeMap<String, Tenancy<'a>> {
+    let mut out: BTreeMap<String, Tenancy> = BTreeMap::new();
+    let of_volumes = input.design().volumes.iter().flat_map(|volume| {
+        volume
+            .namespaces
+            .iter()
+            .map(|name| (name.as_str(), Tenancy { locking: false, queued: false, at: &volume.at }))
+    });
+    for (name, tenancy) in queue_tenancies(input).chain(workload_tenancies(input)).chain(of_volumes)
+    {
+        out.entry(name.to_owned())
+            .and_modify(|known| known.locking |= tenancy.locking)
+            .or_insert(tenancy);
+    }
+    out
+}
+
+fn queue_tenancies<'a>(input: &Input<'a>) -> impl Iterator<Item = (&'a str, Tenancy<'a>)> {
+    let d = input.design();
+    d.queues.iter().map(move |queue| (queue.namespace.as_str(), Tenancy::for_queue(d, queue)))
+}
+
+/// The namespace of each workload that needs one.
+fn workload_tenancies<'a>(input: &Input<'a>) -> impl Iterator<Item = (&'a str, Tenancy<'a>)> {
+    let workloads = input.design().workloads.with_ids();
+    workloads
+        .filter(move |(id, _)| {
+            uses_own_namespace(input.design(), &input.compilation.manifests, *id)
+        })
+        .map(move |(_, workload)| {
+            let locking = workload.rdma || has_rdma_manifest(input, &workload.namespace);
+            (workload.namespace.as_str(), Tenancy { locking, ..Tenancy::for_workload(workload) })
+        })
+}
+
+/// Whether a user manifest has RDMA pods in the namespace.
+fn has_rdma_manifest(input: &Input, namespace: &str) -> bool {
+    let c = input.compilation;
+    c.manifests.iter().any(|manifest| {
+        let mut groups = manifest.started().zip(&c.nodes.pods[manifest.workload]);
+        groups.any(|((object, pods), shape)| object.home == namespace && uses_rdma(c, pods, shape))
+    })
+}
+
+/// Whether pods request RDMA ports, or prepare to use the ports of their pool.
+pub(crate) fn uses_rdma(
+    c: &Compilation,
+    pods: &crate::k8s::manifests::Pods,
+    shape: &crate::plan::nodes::PodShape,
+) -> bool {
+    let has_lock =
+        pods.node.has_value("spec.containers.*.securityContext.capabilities.add.*", "IPC_LOCK");
+    c.design.pools.iter().filter(|pool| pool.rdma.is_some()).any(|pool| {
+        let ports = pool
+            .hosts
+            .first()
+            .map(|host| crate::plan::nodes::resources::ports(&c.design, pool, *host));
+        has_lock
+            || ports.is_some_and(|ports| shape.requests.keys().any(|name| ports.contains_key(name)))
+    })
+}
+
+/// Namespaces whose pods lock memory for RDMA.
+pub fn locking_namespaces(compilation: &Compilation) -> Vec<String> {
+    workload_namespaces(&Input::new(compilation))
+        .into_iter()
+        .filter(|(_, tenancy)| tenancy.locking)
+        .map(|(name, _)| name)
+        .collect()
+}
+
+/// The namespaces of queues and workloads, plus the namespaces that user manifests use but do not
+/// define.
+pub fn namespaces_used(c: &Compilation) -> impl Iterator<Item = String> {
+    let named = c.manifests.iter().flat_map(undeclared_namespaces).map(str::to_owned);
+    workload_namespaces(&Input::new(c)).into_keys().chain(named)
+}
+
+/// Whether the namespace already exists and may contain unrelated pods.
+pub fn namespace_exists(input: &Input, name: &str) -> bool {
+    input.design().cluster.has_namespace(name)
+}
+
+/// Whether the bundle generates the Namespace only for queues and workloads, and can label it.
+pub(super) fn is_tenant_only(input: &Input, name: &str) -> bool {
+    let mut releases = input.compilation.addons.releases.iter();
+    !namespace_exists(input, name)
+        && !releases.any(|release| release.namespace() == name)
+        && ![input.design().cluster.monitoring(), "kube-system"].contains(&name)
+}
+
+/// The path of a namespace's file in `folder`. Avoids the reserved name `kustomization.yaml`.
+pub fn namespace_file(folder: &str, namespace: &str) -> String {
+    format!(
+        "kubernetes/{folder}/{}{namespace}.yaml",
+        if namespace == "kustomization" { "namespace-" } else { "" }
+    )
+}
+
+/// Generates `namespaces/`.
+pub(super) fn lower(input: &Input, artifacts: &mut Artifacts) {
+    let mut taken = write_operator_namespaces(input, artifacts);
+    write_monitoring_namespace(input, &mut taken, artifacts);
+    if let Some(gateway) =
+        input.design().gateways.iter().find(|gateway| !gateway.controller.is_sites())
+    {
+        write(artifacts, GATEWAYS, with_pod_security(input, &gateway.at, GATEWAYS, "baseline"));
+    }
+    if input.has(Existing::Namespaces) {
+        return;
+    }
+    for (name, tenancy) in workload_namespaces(input) {
+        if !taken.contains(name.as_str()) && !namespace_exists(input, &name) {
+            write(artifacts, &name, tenant_namespace(input, &name, tenancy));
+        }
+    }
+    write_manifest_namespaces(input, artifacts);
+}
+
+/// Writes one file per namespace, so that a namespace can be removed together with its contents.
+fn write(artifacts: &mut Artifacts, name: &str, namespace: Document) {
+    artifacts.objects(namespace_file("namespaces", name), vec![namespace]);
+}
+
+/// Writes the operator namespaces and returns the names in use.
+fn write_operator_namespaces<'a>(
+    input: &Input<'a>,
+    artifacts: &mut Artifacts,
+) -> BTreeSet<&'a str> {
+    let mut taken = BTreeSet::from(["kube-system"]);
+    let cluster = &input.design().cluster;
+    let installed = input.compilation.addons.existing.iter();
+    taken.extend(
+        installed
+            .map(|operator| operator.namespace(cluster.distribution))
+            .filter(|name| *name != MONITORING || cluster.monitoring() == MONITORING),
+    );
+    for release in input.compilation.addons.releases.iter().filter(|own| !own.is_guest) {
+        // Generated objects stay in the default namespace of a built-in add-on.
+        let default =
+            release.pinned.filter(|_| release.catalogued.is_none()).map(|chart| chart.namespace);
+        for name in [release.namespace()].into_iter().chain(default) {
+            if name != "default" && taken.insert(name) {
+                write(artifacts, name, operator_namespace(input, release, name));
+            }
+        }
+    }
+    taken
+}
+
+/// Writes the namespace for OpenShift monitors and rules, unless an operator already uses it.
+fn write_monitoring_namespace(
+    input: &Input,
+    taken: &mut BTreeSet<&str>,
+    artifacts: &mut Artifacts,
+) {
+    if has_platform_monitoring(input) && taken.insert(MONITORING) {
+        write(artifacts, MONITORING, monitoring_namespace(input));
+    }
+}
+
+/// Whether OpenShift's built-in Prometheus monitors the bundle's components.
+fn has_platform_monitoring(input: &Input) -> bool {
+    let cluster = &input.design().cluster;
+    cluster.observability && cluster.distribution.is_platform()
+}
+
+fn operator_namespace(input: &Input, release: &Release, name: &str) -> Document {
+    let namespace = release_namespace(input, release, name);
+    monitored(input, with_chart_labels(input, &release.chart, namespace))
+}
+
+/// A namespace whose source is the declaration that requires the operator.
+fn release_namespace(input: &Input, release: &Release, name: &str) -> Document {
+    let cluster = &input.design().cluster;
+    let mut namespace = with_pod_security(input, &cluster.at, name, release.pod_security.as_str());
+    namespace.source.clone_from(&release.source);
+    namespace.value["metadata"]["annotations"] =
+        serde_json::json!({ format!("{}/source", cluster.label_domain): release.source });
+    namespace
+}
+
+/// A namespace that enforces a Pod Security level.
+fn with_pod_security(input: &Input, at: &Origin, name: &str, level: &str) -> Document {
+    let namespace = input.maker.cluster(at, name, Namespace::default()).label(POD_SECURITY, level);
+    if level != "privileged" {
+        return namespace;
+    }
+    // Otherwise, the API server's default level causes a warning for each privileged pod.
+    namespace
+        .label("pod-security.kubernetes.io/warn", level)
+        .label("pod-security.kubernetes.io/audit", level)
+}
+
+/// Labels the namespace for OpenShift's built-in Prometheus, if the cluster uses it.
+fn monitored(input: &Input, namespace: Document) -> Document {
+    if has_platform_monitoring(input) {
+        namespace.label(PLATFORM_MONITORING, "true")
+    } else {
+        namespace
+    }
+}
+
+/// Adds the namespace labels that some charts require.
+fn with_chart_labels(input: &Input, chart: &Chart, namespace: Document) -> Document {
+    if chart.namespace == versions::GPU_OPERATOR.namespace && claims_gpus(input) {
+        namespace.label(ADMIN_ACCESS, "true").because(
+            "/metadata/labels/resource.kubernetes.io~1admin-access",
+            "Lets the exporter access GPUs that are allocated to other pods.",
+        )
+    } else if chart.namespace == versions::TOPOLVM.namespace {
+        namespace.label("topolvm.io/webhook", "ignore").because(
+            "/metadata/labels/topolvm.io~1webhook",
+            "Lets the TopoLVM pods start before the TopoLVM webhook is running.",
+        )
+    } else {
+        namespace
+    }
+}
+
+/// Whether any pool allocates GPUs with DRA.
+fn claims_gpus(input: &Input) -> bool {
+    input
+        .gpu_pools()
+        .any(|(_, p)| p.gpu.as_ref().is_some_and(|gpu| gpu.allocation == Allocation::Dra))
+}
+
+/// The namespace for monitors and alert rules on OpenShift.
+fn monitoring_namespace(input: &Input) -> Document {
+    input
+        .maker
+        .cluster((&input.design().cluster.at, "observability"), MONITORING, Namespace::default())
+        .label(PLATFORM_MONITORING, "true")
+        .because(
+            "/metadata/labels/openshift.io~1cluster-monitoring",
+            "OpenShift's Prometheus reads monitors and rules from namespaces with this label.",
+        )
+}
+
+/// A namespace for queues and workloads.
+fn tenant_namespace(input: &Input, name: &str, tenancy: Tenancy) -> Document {
+    let design = input.design();
+    let mut namespace = with_pod_security(input, tenancy.at, name, level(input, tenancy));
+
+    let is_raised = tenancy.locking && design.cluster.pod_security != PodSecurity::Privileged;
+    let has_users = tenancy.queued && design.restricts_users();
+    if is_raised || has_users {
+        namespace = namespace.label(&super::admission::label(design), super::admission::NAME);
+    }
+    if tenancy.queued && super::admission::secrets::are_allowed(input, name) {
+        namespace = namespace.label(&super::admission::secrets::label(design), "true");
+    }
+    namespace = super::admission::members::mark(input, name, namespace);
+    explain_level(is_raised, with_kueue_label(input, tenancy, namespace))
+}
+
+/// The Pod Security level that the namespace's pods need.
+fn level(input: &Input, tenancy: Tenancy) -> &'static str {
+    if tenancy.locking { "privileged" } else { input.design().cluster.pod_security.as_str() }
+}
+
+fn explain_level(is_raised: bool, namespace: Document) -> Document {
+    if !is_raised {
+        return namespace;
+    }
+    namespace.because(
+        "/metadata/labels/pod-security.kubernetes.io~1enforce",
+        "RDMA pods need IPC_LOCK, which the other levels forbid. admission.policy.yaml \
+        enforces the rest.",
+    )
+}
+
+/// Labels a queue's namespace if Kueue requires the label.
+fn with_kueue_label(input: &Input, tenancy: Tenancy, namespace: Document) -> Document {
+    let name = namespace.value["metadata"]["name"].as_str().unwrap_or_default();
+    let is_queued =
+        tenancy.queued || input.compilation.nodes.admission.namespaces.contains_key(name);
+    match kueue::namespace_label(input.design()) {
+        Some(key) if is_queued => namespace.label(&key, "true"),
+        _ => namespace,
+    }
+}
+
+/// Writes the namespaces that user manifests use but do not define. They get no policies, because
+/// the design does not declare which ports their pods serve.
+fn write_manifest_namespaces(input: &Input, artifacts: &mut Artifacts) {
+    for manifest in &input.compilation.manifests {
+        for name in undeclared_namespaces(manifest) {
+            let file = namespace_file("namespaces", name);
+            if !artifacts.files.contains_key(&file) {
+                artifacts.objects(file, vec![manifest_namespace(input, manifest, name)]);
+            }
+        }
+    }
+}
+
+fn manifest_namespace(input: &Input, manifest: &Manifest, name: &str) -> Document {
+    let at = &input.design().workloads[manifest.workload].at;
+    tenant_namespace(
+        input,
+        name,
+        Tenancy { locking: has_rdma_manifest(input, name), queued: false, at },
+    )
+}
+
+/// The namespaces that a manifest uses but does not define.
+fn undeclared_namespaces(manifest: &Manifest) -> BTreeSet<&str> {
+    let objects = manifest.objects.iter();
+    let mut names: BTreeSet<&str> = objects.filter_map(|o| o.namespace.as_deref()).collect();
+    for name in declared_namespaces(manifest) {
+        names.remove(name);
+    }
+    names
+}
+
+/// The namespaces that a manifest defines, plus the built-in namespaces.
+fn declared_namespaces(manifest: &Manifest) -> impl Iterator<Item = &str> {
+    let declared = manifest.all_of(crate::k8s::manifests::kinds::NAMESPACE);
+    declared.map(|o| o.name.as_str()).chain(["default", "kube-system"])
+}

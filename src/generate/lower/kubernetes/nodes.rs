@@ -1,0 +1,159 @@
+//! Generates `nodes/`, with Node patches that set labels and a script that sets taints.
+
+use std::collections::BTreeSet;
+
+use k8s_openapi::api::core::v1::{Node, NodeSpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+
+use super::super::kinds::{StringMap, string_map};
+use super::super::object::Document;
+use super::super::{Artifacts, Content};
+use super::Input;
+use crate::language::design::{
+    Design, Distribution, Existing, HostId, NetworkId, Pool, PoolId, PoolRole,
+};
+use crate::plan::nodes::{NodeTaint, pool_label};
+use crate::support::base::escape::shell_word;
+
+const APPLY: &str = include_str!("apply.sh");
+
+/// The header of `taints.sh`.
+const SCRIPT: &str = "#!/bin/sh\n# Taints nodes that have already joined. New nodes use \
+    registerWithTaints in hosts/<pool>/kubelet.yaml.\n# A patch would overwrite spec.taints, an \
+    atomic list that cordon and the node lifecycle controller also update.\nset -eu\ntaint() { \
+    kubectl taint nodes -l \"$1\" \"$2\" --overwrite; }\n";
+
+/// Generates `nodes/`. Must run after the other directories are generated.
+pub fn lower(input: &Input, artifacts: &mut Artifacts) {
+    let unused = unused_labels(input, artifacts);
+    let mut is_empty = true;
+    for (_, pool) in named_pools(input.design()) {
+        let nodes: Vec<_> =
+            pool.hosts.iter().filter_map(|host| node(input, pool, *host, &unused)).collect();
+        is_empty &= nodes.is_empty() && input.has(Existing::Kubernetes);
+        artifacts.objects(format!("kubernetes/nodes/{}.yaml", pool.name), nodes);
+    }
+    if !is_empty {
+        artifacts.text("kubernetes/nodes/apply.sh", APPLY);
+        artifacts.text("kubernetes/nodes/taints.sh", script(input));
+    }
+}
+
+/// The aic labels that nothing in the bundle uses. They are not added to existing nodes.
+fn unused_labels<'a>(input: &Input<'a>, artifacts: &Artifacts) -> BTreeSet<&'a String> {
+    if !input.has(Existing::Kubernetes) {
+        return BTreeSet::new();
+    }
+    let c = input.compilation;
+    let values = c.addons.releases.iter().map(|release| release.values.to_string());
+    let all: String = artifacts.files.values().map(text).chain(values).collect();
+    let mut keys: BTreeSet<&String> =
+        c.nodes.labels.iter().flat_map(|labels| labels.keys()).collect();
+    keys.retain(|key| key.contains(&c.design.cluster.label_domain) && !all.contains(*key));
+    keys
+}
+
+fn text(content: &Content) -> String {
+    match content {
+        Content::Documents(all) => all.iter().map(|document| document.value.to_string()).collect(),
+        Content::Text(text) => text.clone(),
+        Content::Stream(_) => String::new(),
+    }
+}
+
+/// The pools whose host names come from the design. Cloud providers choose the node names and set
+/// labels and taints through node groups.
+fn named_pools(design: &Design) -> impl Iterator<Item = (PoolId, &Pool)> {
+    design.pools.with_ids().filter(|(_, pool)| pool.nodes.is_none())
+}
+
+/// The script that taints the hosts of all pools.
+fn script(input: &Input) -> String {
+    if input.has(Existing::Kubernetes) {
+        return "#!/bin/sh\n# Existing nodes keep their current taints.\n".into();
+    }
+    let pools = named_pools(input.design()).map(|(id, _)| commands(input, id));
+    std::iter::once(SCRIPT.to_owned()).chain(pools).collect()
+}
+
+/// The script lines for one pool.
+fn commands(input: &Input, id: PoolId) -> String {
+    let mut out = taint_comment(input, id);
+    out.extend(input.taints(id).iter().map(|taint| command(input.design(), id, taint)));
+    out
+}
+
+/// The Node patch for a host, or `None` if there are no labels to set.
+fn node(input: &Input, pool: &Pool, host: HostId, unused: &BTreeSet<&String>) -> Option<Document> {
+    let (spec, mut labels) =
+        (&input.design().hosts[host], input.compilation.nodes.labels[host].clone());
+    let is_declared = |key: &String| pool.labels.contains_key(key) || spec.labels.contains_key(key);
+    let exists = |key: &String| input.has(Existing::Kubernetes) && pool.selector.contains_key(key);
+    labels.retain(|key, _| is_declared(key) || !unused.contains(key) && !exists(key));
+    let (name, labels) =
+        (Some(spec.name.clone()), Some(labels).filter(|labels| !labels.is_empty()));
+    let cordon = NodeSpec { unschedulable: Some(true), ..Default::default() };
+    let cordon = (!input.design().is_in_service(host)).then_some(cordon);
+    if labels.is_none() && cordon.is_none() {
+        return None;
+    }
+    let metadata =
+        ObjectMeta { name, labels, annotations: annotations(input, host), ..Default::default() };
+    let node = Node { metadata, spec: cordon, ..Default::default() };
+    Some(Document::new(&node, "v1", "Node", spec.at.source.to_string(), spec.at.head))
+}
+
+fn annotations(input: &Input, host: HostId) -> Option<StringMap> {
+    let address = monitor_address(input, host)?;
+    Some(string_map([("network.rook.io/mon-ip", address)]))
+}
+
+/// The script comments that precede a pool's taints.
+fn taint_comment(input: &Input, id: PoolId) -> String {
+    let pool = &input.design().pools[id];
+    let mut out = String::new();
+    if input.taints(id).is_empty() {
+        out += &format!(
+            "# Pool {} has no taint, so it runs the operators and pods that do not select a \
+            pool.\n",
+            pool.name
+        );
+    }
+    if pool.role == PoolRole::ControlPlane {
+        out += &control_plane_comment(input.design().cluster.distribution);
+    }
+    out
+}
+
+/// A comment that explains why control plane nodes have only one taint.
+fn control_plane_comment(distribution: Distribution) -> String {
+    let subject = if distribution == Distribution::Kubeadm {
+        "Use only the default kubeadm taint"
+    } else {
+        "Use only the standard control plane taint"
+    };
+    format!(
+        "# {subject}, because CoreDNS, the CNI operator and kube-vip tolerate exactly this key.\n"
+    )
+}
+
+/// The line that taints the hosts of a pool.
+fn command(design: &Design, id: PoolId, taint: &NodeTaint) -> String {
+    let pool = &design.pools[id];
+    let hosts = format!("{}={}", pool_label(design, pool), pool.name);
+    format!("taint {} {}\n", shell_word(&hosts), shell_word(&taint.text()))
+}
+
+/// With host networking, Rook reads a Ceph monitor's address from the Node object instead of
+/// addressRanges (rook#14829).
+fn monitor_address(input: &Input, host: HostId) -> Option<String> {
+    let network = monitor_network(input.design(), host)?;
+    input.compilation.topology.address_on(host, network).map(|a| a.address.to_string())
+}
+
+/// The network of the Ceph monitors on a host, if it differs from the node network.
+fn monitor_network(design: &Design, host: HostId) -> Option<NetworkId> {
+    let mut clusters = design.storages.iter().filter(|storage| storage.ceph().is_some());
+    let network = clusters.find(|storage| storage.hosts().contains(&host))?.network();
+    network.filter(|network| Some(*network) != design.node_network())
+}

@@ -1,0 +1,614 @@
+//! Generates alert rules with thresholds derived from the design.
+
+mod ceph;
+mod faults;
+
+use std::collections::BTreeSet;
+
+use super::super::super::kinds::monitoring::{PrometheusRule, PrometheusRuleSpec, Rule, RuleGroup};
+use super::super::super::kinds::string_map;
+use super::super::super::object::Document;
+use super::super::Input;
+use crate::language::design::Scheduler;
+use crate::language::design::{
+    Backup, ControlPlane, Design, DeviceKind, Distribution, Existing, FabricId, GpuVendor, HostId,
+    Pool, PortRef, Rdma, Workload,
+};
+use crate::plan::nodes::resources;
+
+/// The alerts for all pools, queues, storage backends and the control plane.
+pub(super) fn rules(input: &Input) -> Document {
+    let spec = PrometheusRuleSpec { groups: groups(input) };
+    let object = PrometheusRule { spec, ..Default::default() };
+    input.monitoring_object(&input.design().cluster.name.replace('_', "-"), object)
+}
+
+fn groups(input: &Input) -> Vec<RuleGroup> {
+    let mut of_cluster = Vec::from(cluster_groups(input.design()));
+    of_cluster.retain(|group| !group.rules.is_empty());
+
+    let mut all = Vec::new();
+    for (_, pool) in input.gpu_pools() {
+        // Prometheus rejects all rules if two groups have one name. No pool's name has a space.
+        let is_taken = of_cluster.iter().any(|group| group.name == pool.name);
+        let name = if is_taken { format!("pool {}", pool.name) } else { pool.name.clone() };
+        all.push(group(&name, pool_alerts(input, pool)));
+    }
+
+    all.retain(|group| !group.rules.is_empty());
+    all.extend(of_cluster);
+    all
+}
+
+fn cluster_groups(d: &Design) -> [RuleGroup; 3] {
+    [
+        group("queues", queue_alerts(d)),
+        group("storage", storage_alerts(d)),
+        group("control-plane", control_plane_alerts(d)),
+    ]
+}
+
+fn group(name: &str, rules: Vec<Rule>) -> RuleGroup {
+    RuleGroup { name: name.to_owned(), rules }
+}
+
+/// Converts a name to PascalCase, such as `gpu-small` to `GpuSmall`.
+fn title(name: &str) -> String {
+    name.split(['-', '_'])
+        .filter(|w| !w.is_empty())
+        .map(|w| w[..1].to_uppercase() + &w[1..])
+        .collect()
+}
+
+fn queue_alerts(d: &Design) -> Vec<Rule> {
+    let Some(first) = d.queues.first() else { return Vec::new() };
+    let names = d.queues.iter().map(|q| q.name.as_str()).collect::<Vec<_>>().join("|");
+    let expr = match d.cluster.scheduler {
+        Scheduler::Kueue => format!(
+            "sum by (cluster_queue) (kueue_pending_workloads{{cluster_queue=~\"{names}\"}}) > 0"
+        ),
+        Scheduler::Volcano => {
+            format!("volcano_queue_pod_group_pending_count{{queue_name=~\"{names}\"}} > 0")
+        }
+        // These schedulers have no metric for the pending work of a queue.
+        Scheduler::Kai | Scheduler::Kube => return Vec::new(),
+    };
+    vec![alert(
+        "QueueWaiting".into(),
+        expr,
+        "6h",
+        "info",
+        "A queue has had pending workloads for six hours.",
+        &first.at.source,
+    )]
+}
+
+/// Alerts for Ceph and for nearly full checkpoint volumes.
+fn storage_alerts(d: &Design) -> Vec<Rule> {
+    let mut rules = Vec::from_iter(d.storages.iter().flat_map(|storage| ceph::alerts(d, storage)));
+    rules.extend(d.workloads.iter().filter_map(|workload| checkpoints(d, workload)));
+    rules
+}
+
+fn checkpoints(d: &Design, workload: &Workload) -> Option<Rule> {
+    let checkpoint = workload.checkpoint()?;
+    let volume = &d.volumes[checkpoint.volume];
+    let labels = format!(
+        "{{namespace=\"{}\", persistentvolumeclaim=\"{}\"}}",
+        workload.namespace, volume.name
+    );
+    Some(alert(
+        format!("{}CheckpointsFull", title(&workload.name)),
+        format!(
+            "kubelet_volume_stats_used_bytes{labels} / kubelet_volume_stats_capacity_bytes{labels} \
+            > 0.95"
+        ),
+        "10m",
+        "warning",
+        format!(
+            "Volume `{}` is nearly full (size: {}, checkpoints kept: {}, checkpoint size: {}).",
+            volume.name, volume.size, checkpoint.keep, checkpoint.size
+        ),
+        &volume.at.source,
+    ))
+}
+
+/// The alerts for a self-managed control plane.
+fn control_plane_alerts(d: &Design) -> Vec<Rule> {
+    let Some(plane) = d.control_plane.as_ref().filter(|cp| !cp.managed) else { return Vec::new() };
+    let hosts = plane.hosts.len();
+    let (impact, members) = if has_external_etcd(plane) {
+        (
+            format!("the API server still runs on the remaining {}", hosts.saturating_sub(1)),
+            member_down(plane),
+        )
+    } else {
+        (member_loss_impact(hosts), None)
+    };
+    std::iter::once(fsync_slow())
+        .chain(host_down(d, &plane.hosts, &impact))
+        .chain(members)
+        .chain(plane.backup.as_ref().map(backup_old))
+        .chain(certificates_expire(d))
+        .collect()
+}
+
+/// The hosts report these two times in Leases, which kube-state-metrics exports.
+fn backup_old(backup: &Backup) -> Rule {
+    let (last, limit) = (r#"kube_lease_renew_time{lease="aic-backup"}"#, backup.every.whole() * 2);
+    alert(
+        "EtcdBackupOld".into(),
+        format!("abs(time() - max({last})) > {limit} or absent({last})"),
+        "15m",
+        "critical",
+        format!("No backup has succeeded in twice its interval of {}.", backup.every),
+        "control_plane.etcd",
+    )
+}
+
+fn certificates_expire(d: &Design) -> Option<Rule> {
+    let hosts = match d.cluster.distribution {
+        Distribution::Kubeadm => "control plane host",
+        Distribution::K3s | Distribution::Rke2 => "server or an agent",
+        _ => return None,
+    };
+    let is_own = !d.cluster.has(Existing::Kubernetes);
+    is_own.then(|| {
+        alert(
+            "ControlPlaneCertificatesExpire".into(),
+            r#"kube_lease_renew_time{lease=~"aic-certificates-.+"} - time() < 30 * 86400"#,
+            "15m",
+            "critical",
+            format!("The certificates of a {hosts} expire within 30 days."),
+            "control_plane",
+        )
+    })
+}
+
+/// Whether etcd and the API servers run on different hosts.
+fn has_external_etcd(plane: &ControlPlane) -> bool {
+    plane.has_etcd_elsewhere()
+}
+
+/// Describes how losing one member affects the etcd quorum.
+fn member_loss_impact(members: usize) -> String {
+    match members.saturating_sub(1) / 2 {
+        0 => "etcd has lost quorum and the API server is unavailable".to_owned(),
+        1 => "one more failure will make the API server unavailable".to_owned(),
+        tolerated => format!("etcd can lose {} more and keep quorum", tolerated - 1),
+    }
+}
+
+fn fsync_slow() -> Rule {
+    alert(
+        "EtcdFsyncSlow".into(),
+        "histogram_quantile(0.99, sum by (instance, le) \
+        (rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))) > 0.01",
+        "10m",
+        "critical",
+        "The p99 fsync latency of etcd is above 10 ms.",
+        "control_plane.etcd",
+    )
+}
+
+/// The alert for the loss of one of several control plane hosts. `impact` describes the effect.
+fn host_down(d: &Design, hosts: &[HostId], impact: &str) -> Option<Rule> {
+    let count = hosts.len();
+    if count < 2 {
+        return None;
+    }
+    let nodes = pattern(d, hosts);
+    Some(alert(
+        "ControlPlaneMemberDown".into(),
+        format!(
+            "(count(kube_node_status_condition{{condition=\"Ready\", status=\"true\", \
+            node=~\"{nodes}\"}} == 1) or vector(0)) < {count}"
+        ),
+        "5m",
+        "critical",
+        format!("One of {count} control plane nodes is down: {impact}."),
+        "control_plane",
+    ))
+}
+
+/// The alert for the loss of an external etcd member, which need not be a Kubernetes node. The
+/// `job` pattern is the same as in the chart's alerts.
+fn member_down(plane: &ControlPlane) -> Option<Rule> {
+    let count = plane.etcd_hosts.len();
+    (count > 1).then(|| {
+        alert(
+            "EtcdMemberDown".into(),
+            format!("(count(up{{job=~\".*etcd.*\"}} == 1) or vector(0)) < {count}"),
+            "5m",
+            "critical",
+            format!("One of {count} etcd members is down: {}.", member_loss_impact(count)),
+            "control_plane.etcd",
+        )
+    })
+}
+
+/// Runbook instructions, keyed by the suffix of the alert name.
+const RUNBOOK: &[(&str, &str)] = &[
+    (
+        "QueueWaiting",
+        "Describe the Kueue Workload or the Volcano PodGroup to see why each job is \
+        pending. Run `aic capacity` to see which workloads fit.",
+    ),
+    (
+        "Fill",
+        "Delete old checkpoints and snapshots, or add hosts. Above this limit, Ceph cannot recover \
+        automatically from the loss of a failure domain.",
+    ),
+    (
+        "CheckpointsFull",
+        "Delete old checkpoints. A job that cannot write a checkpoint loses its progress at the \
+        next restart.",
+    ),
+    (
+        "EtcdFsyncSlow",
+        "Check whether other processes use the etcd disk. Replace slow disks one member at a time.",
+    ),
+    ("EtcdBackupOld", "Run `journalctl -u aic-backup` on a control plane host."),
+    (
+        "CertificatesExpire",
+        "The automatic renewal has failed. Run `journalctl -u aic-certificates` on the host that \
+        the `lease` label names.",
+    ),
+    (
+        "ControlPlaneMemberDown",
+        "Restore or replace the node before you do any other control plane maintenance.",
+    ),
+    (
+        "EtcdMemberDown",
+        "Restore or replace the etcd member before you do any other control plane maintenance.",
+    ),
+    ("NodeGpusMissing", "Drain the node, and read `dmesg` and `nvidia-smi -q` on it."),
+    ("GpusMissing", "Run `kubectl get nodes` to find the node that has left the cluster."),
+    ("PortDown", "Reseat or replace the cable. Check the state of the switch port."),
+    ("PortSlow", "Reseat or replace the cable. Check the error counters of the switch port."),
+    ("GpuXidApplication", "Restart the application. NVIDIA's Xid catalog prescribes no repair."),
+    (
+        "GpuXidReset",
+        "Drain the node, then reset the GPU or reboot. Have it serviced if the Xid returns.",
+    ),
+    (
+        "RailMissing",
+        "Compare the host's ports with network/cables.csv. The usual cause is a loose cable or a \
+        cable in the wrong port.",
+    ),
+    (
+        "RailSlow",
+        "Find the port's cable in network/cables.csv, then reseat or replace it. Check the error \
+        counters of the switch port.",
+    ),
+    ("GpuXid", "Follow the workflow for this code in NVIDIA's Xid catalog."),
+    ("GpuUnhealthy", "Drain the node and run the vendor's diagnostic tools."),
+    (
+        "GpusIdle",
+        "Contact the job's owners, and check data loading and the queue first. Idle jobs are not \
+        moved automatically.",
+    ),
+];
+
+fn alert(
+    name: String,
+    expr: impl Into<String>,
+    time: &'static str,
+    severity: &str,
+    summary: impl Into<String>,
+    source: &str,
+) -> Rule {
+    let runbook = runbook(&name).map(|text| ("runbook", text.to_owned()));
+    let mut labels = string_map([("severity", severity)]);
+    if severity == "info" {
+        labels.insert(crate::plan::addons::operators::alertmanager::NOTIFY.into(), "true".into());
+    }
+
+    Rule {
+        alert: name,
+        expr: expr.into(),
+        r#for: time,
+        labels,
+        annotations: string_map(
+            [("summary", summary.into()), ("source", source.to_owned())].into_iter().chain(runbook),
+        ),
+    }
+}
+
+fn runbook(name: &str) -> Option<&'static str> {
+    RUNBOOK.iter().find(|(end, _)| name.ends_with(end)).map(|(_, text)| *text)
+}
+
+/// A regular expression for a host name, in which each numeric segment matches any number.
+fn shape(name: &str) -> String {
+    name.split('-')
+        .map(|part| if part.bytes().all(|b| b.is_ascii_digit()) { "[0-9]+" } else { part })
+        .collect::<Vec<_>>()
+        .join("-")
+}
+
+/// A regular expression that matches exactly `hosts`. Uses name patterns if they match no other
+/// host, and otherwise lists every name.
+fn pattern(design: &Design, hosts: &[HostId]) -> String {
+    let shapes: BTreeSet<String> = hosts.iter().map(|h| shape(&design.hosts[*h].name)).collect();
+    if matches_other_hosts(design, hosts, &shapes) {
+        return names(design, hosts);
+    }
+    shapes.into_iter().collect::<Vec<_>>().join("|")
+}
+
+/// Whether any host that is not in `hosts` matches one of the patterns.
+fn matches_other_hosts(design: &Design, hosts: &[HostId], shapes: &BTreeSet<String>) -> bool {
+    let members: BTreeSet<HostId> = hosts.iter().copied().collect();
+    let mut others = design.hosts.with_ids().filter(|(id, _)| !members.contains(id));
+    others.any(|(_, host)| shapes.contains(&shape(&host.name)))
+}
+
+fn names(design: &Design, hosts: &[HostId]) -> String {
+    hosts.iter().map(|h| design.hosts[*h].name.as_str()).collect::<Vec<_>>().join("|")
+}
+
+/// Alerts for hardware faults, and for fewer allocatable devices than the design specifies.
+fn pool_alerts(input: &Input, pool: &Pool) -> Vec<Rule> {
+    let alerts = PoolAlerts::new(input, pool);
+    // Prometheus evaluates a group in order, and the second alert refers to the first.
+    let mut rules = Vec::from_iter(alerts.node_gpus_missing());
+    rules.extend(alerts.gpus_missing());
+    rules.extend(alerts.rail_missing());
+    rules.extend(alerts.slow_rails());
+    rules.extend(alerts.ports());
+    rules.extend(alerts.gpu_health());
+    rules
+}
+
+/// A pool with its alert name prefix and the regular expression for its host names.
+struct PoolAlerts<'a> {
+    input: &'a Input<'a>,
+    pool: &'a Pool,
+    title: String,
+    hosts: String,
+    /// The number of hosts in service.
+    count: usize,
+}
+
+impl<'a> PoolAlerts<'a> {
+    /// Selects the series of the pool's nodes. `label` has the node name, and `filters` is empty or
+    /// ends with a comma. Cloud providers choose the node names, so their nodes are found by label.
+    fn series(&self, metric: &str, filters: &str, label: &str) -> String {
+        if !self.input.design().cluster.distribution.is_cloud() {
+            return format!("{metric}{{{filters}{label}=~\"{}\"}}", self.hosts);
+        }
+        let matchers: Vec<_> = self
+            .input
+            .selector(self.pool)
+            .iter()
+            .map(|(key, value)| format!("label_{}=\"{value}\"", key.replace(['.', '/', '-'], "_")))
+            .collect();
+        format!(
+            "({metric}{{{filters}{label}!=\"\"}} and on ({label}) \
+            label_replace(kube_node_labels{{{}}}, \"{label}\", \"$1\", \"node\", \"(.+)\"))",
+            matchers.join(", ")
+        )
+    }
+
+    /// DCGM exporter renamed its label from `Hostname` to `hostname` after version 4.5.3.
+    fn dcgm_series(&self, metric: &str) -> String {
+        ["Hostname", "hostname"].map(|label| self.series(metric, "", label)).join(" or ")
+    }
+
+    fn new(input: &'a Input<'a>, pool: &'a Pool) -> Self {
+        let hosts = pool.hosts.iter().copied().filter(|host| input.design().is_in_service(*host));
+        let hosts = Vec::from_iter(hosts);
+        let (count, hosts) = (hosts.len(), pattern(input.design(), &hosts));
+        Self { input, pool, title: title(&pool.name), hosts, count }
+    }
+
+    fn gpus_missing(&self) -> Vec<Rule> {
+        let (d, pool) = (self.input.design(), self.pool);
+        resources::gpus(d, pool, pool.hosts[0])
+            .into_iter()
+            // The kubelet advertises device plugin resources, but not DRA devices.
+            .filter(|(name, _)| !resources::by_claim(d, pool, name))
+            .map(|(name, amount)| self.resource_missing(&name, amount * self.count as i128))
+            .collect()
+    }
+
+    fn resource_missing(&self, resource: &str, total: i128) -> Rule {
+        let metric = resource.replace(['.', '/', '-'], "_");
+        let series = self.series(
+            "kube_node_status_allocatable",
+            &format!("resource=\"{metric}\", "),
+            "node",
+        );
+        // A node group may be scaled down, and an existing Prometheus may not export node labels.
+        let expr = if self.input.design().cluster.distribution.is_cloud() {
+            let nodes = self.series("kube_node_info", "", "node");
+            format!(
+                "(sum({series}) or vector(0)) < {} * count({nodes})",
+                total / self.count.max(1) as i128
+            )
+        } else {
+            format!("(sum({series}) or vector(0)) < {total}")
+        };
+        let mut rule = alert(
+            format!("{}GpusMissing", self.title),
+            // A node that has lost a GPU has its own alert.
+            format!("{expr} unless on () ALERTS{{alertname=\"{}NodeGpusMissing\"}}", self.title),
+            "10m",
+            "critical",
+            format!("The pool has fewer allocatable {resource} than the {total} in the design."),
+            &self.pool.at.source,
+        );
+        rule.labels.insert("resource".into(), metric);
+        rule
+    }
+
+    fn rail_missing(&self) -> Option<Rule> {
+        let (prefix, pods) = self.rail_resource()?;
+        let hosts = self.count;
+        Some(alert(
+            format!("{}RailMissing", self.title),
+            format!(
+                "sum by (resource) ({}) < {}",
+                self.series(
+                    "kube_node_status_allocatable",
+                    &format!("resource=~\"{prefix}_rail[0-9]+\", "),
+                    "node"
+                ),
+                hosts as i64 * pods
+            ),
+            "10m",
+            "critical",
+            format!(
+                "A rail has fewer available ports than expected. The design has one port per host, \
+                {hosts} in total."
+            ),
+            &format!("{}.rdma", self.pool.at.source),
+        ))
+    }
+
+    /// The prefix of rail resources in metric labels, and the amount of each resource per node.
+    fn rail_resource(&self) -> Option<(String, i64)> {
+        let d = self.input.design();
+        let mode = self.pool.rdma.as_ref().map(|r| r.mode).filter(|m| m.by_network_operator())?;
+        let ports = resources::rail_ports(d, self.pool, *self.pool.hosts.first()?);
+        Some((prefix(&ports.first()?.resource(d, mode)), per_port(mode)))
+    }
+
+    /// One alert for each set of RDMA device names in the pool.
+    fn slow_rails(&self) -> Vec<Rule> {
+        let design = self.input.design();
+        let layouts = design.layouts.of(self.pool);
+        let groups = crate::language::design::group_hosts(&self.pool.hosts, |host| {
+            let system = design.hosts[host].system.id;
+            let layout =
+                layouts.iter().find(|own| design.hosts[own.hosts[0]].system.id == system)?;
+            Some(Vec::from_iter(layout.rails.iter().map(|rail| &rail.identity.rdma_device)))
+        });
+
+        let mut rules = Vec::new();
+        for mut group in groups {
+            group.hosts.retain(|host| design.is_in_service(*host));
+            let Some(host) = group.hosts.first() else { continue };
+            let own = PoolAlerts {
+                hosts: pattern(design, &group.hosts),
+                title: self.title.clone(),
+                ..*self
+            };
+            rules.extend(own.rail_slow(*host));
+        }
+        rules
+    }
+
+    /// The alert for a link below its port speed, caused by a bad cable or by a switch port that
+    /// negotiated a lower speed.
+    fn rail_slow(&self, host: HostId) -> Option<Rule> {
+        let d = self.input.design();
+        let rails = resources::rails(d, self.pool, host);
+        // A port that is split across planes has one device per plane, and their names are unknown.
+        let (fabric, _) = rails.first().filter(|(fabric, _)| d.fabrics[*fabric].planes <= 1)?;
+        let gbps = self.input.compilation.topology.fabrics[*fabric].host_gbps()?;
+        let source = &d.fabrics[*fabric].at.source;
+        let rule = self.rate_alert(&devices(d, &rails)?, gbps, source);
+        Some(faults::of_port(
+            rule,
+            d,
+            rails.iter().filter_map(|(_, port)| Some((device(d, *port)?.to_owned(), *port))),
+        ))
+    }
+
+    /// The alert for devices that run below a rate.
+    fn rate_alert(&self, devices: &str, gbps: u64, source: &str) -> Rule {
+        alert(
+            format!("{}RailSlow", self.title),
+            format!(
+                "node_infiniband_rate_bytes_per_second{{device=~\"{devices}\"}} * on (namespace, \
+                pod) group_left (node) {} < {}",
+                self.series("kube_pod_info", "", "node"),
+                gbps * 125_000_000
+            ),
+            "5m",
+            "critical",
+            format!("A rail link is running below its port speed of {gbps} Gb/s."),
+            source,
+        )
+    }
+
+    /// Alerts for faulty and idle GPUs, based on the vendor's exporter. The idle alert is
+    /// informational and never moves a job.
+    fn gpu_health(&self) -> Vec<Rule> {
+        match self.input.design().gpu_vendor(self.pool) {
+            GpuVendor::Nvidia => self.nvidia_alerts(),
+            GpuVendor::Amd => self.amd_alerts(),
+            // Its exporter is not part of the bundle.
+            GpuVendor::Intel => Vec::new(),
+        }
+    }
+
+    fn nvidia_alerts(&self) -> Vec<Rule> {
+        let busy = self.dcgm_series("DCGM_FI_DEV_GPU_UTIL");
+        let mut rules = self.xids();
+        rules.push(self.idle(format!("avg by (Hostname, hostname) ({busy}) < 10")));
+        rules
+    }
+
+    fn amd_alerts(&self) -> Vec<Rule> {
+        vec![
+            self.gpu_error(
+                "GpuUnhealthy",
+                "warning",
+                format!(
+                    "min by (hostname, gpu_id) ({}) < 1",
+                    self.series("gpu_health", "", "hostname")
+                ),
+                "The exporter reports an unhealthy GPU.",
+            ),
+            self.idle(format!(
+                "avg by (hostname) ({}) < 10",
+                self.series("gpu_gfx_activity", "", "hostname")
+            )),
+        ]
+    }
+
+    fn gpu_error(&self, name: &str, severity: &str, expr: String, summary: &str) -> Rule {
+        let source = format!("{}.gpu", self.pool.at.source);
+        let rule = alert(format!("{}{name}", self.title), expr, "1m", severity, summary, &source);
+        self.of_host(rule, "{{ $labels.Hostname }}{{ $labels.hostname }}")
+    }
+
+    fn idle(&self, expr: String) -> Rule {
+        alert(
+            format!("{}GpusIdle", self.title),
+            expr,
+            "2h",
+            "info",
+            "GPUs appear to be idle. Check data loading, communication, checkpointing and the \
+            queue.",
+            &self.pool.at.source,
+        )
+    }
+}
+
+/// The domain of a resource name, as it appears in metric labels.
+fn prefix(resource: &str) -> String {
+    resource.split('/').next().unwrap_or("").replace('.', "_")
+}
+
+/// The number of resource units that one port provides.
+fn per_port(mode: Rdma) -> i64 {
+    if matches!(mode, Rdma::Shared { .. }) { mode.pods_per_port() } else { 1 }
+}
+
+/// A regular expression for the rails' RDMA devices, if the system declares all their names.
+fn devices(design: &Design, rails: &[(FabricId, PortRef)]) -> Option<String> {
+    let names: Option<Vec<&str>> = rails.iter().map(|(_, port)| device(design, *port)).collect();
+    Some(names?.join("|"))
+}
+
+/// The RDMA device name of a port, if the system declares it.
+fn device(design: &Design, port: PortRef) -> Option<&str> {
+    match &design.hosts[port.host].system.devices[port.device as usize].kind {
+        DeviceKind::Nic(nic) => nic.devices.get(port.port as usize).map(String::as_str),
+        _ => None,
+    }
+}

@@ -1,0 +1,191 @@
+//! Alerts for one faulty GPU or port. Each leads to its place in `network/cables.csv`.
+
+use std::collections::BTreeMap;
+
+use super::{PoolAlerts, Rule, alert, device, pattern};
+use crate::language::design::{Design, Distribution, Existing, HostId, PortRef};
+use crate::plan::nodes::resources;
+use crate::plan::topology::{End, addresses, names};
+use crate::support::base::xid::{IGNORE, RESET, RESTART_APPLICATION};
+
+fn located(mut rule: Rule, text: String) -> Rule {
+    rule.annotations.insert("location".into(), text);
+    rule
+}
+
+/// `ports` are the Linux device and the port of each cable that the alert covers.
+pub(super) fn of_port(
+    rule: Rule,
+    design: &Design,
+    ports: impl Iterator<Item = (String, PortRef)>,
+) -> Rule {
+    let name = |(device, port): (String, PortRef)| {
+        let name = names::host_port(&design.hosts[port.host].system, port);
+        format!("{{{{ if eq $labels.device {device:?} }}}}{{{{ {name:?} }}}}{{{{ end }}}}")
+    };
+    let port: String = ports.map(name).collect();
+    located(
+        rule,
+        format!(
+            "To find the rack, unit, switch port and cable label, run `grep \
+            ',{{{{ $labels.node }}}},[^,]*,[^,]*,{port},' network/cables.csv` in the bundle."
+        ),
+    )
+}
+
+impl PoolAlerts<'_> {
+    /// Adds the command that finds a host, if a file of the bundle has its rack.
+    pub(super) fn of_host(&self, rule: Rule, node: &str) -> Rule {
+        let (design, topology) = (self.input.design(), &self.input.compilation.topology);
+        let is_cabled = |host: &HostId| {
+            design.fabrics.with_ids().any(|(id, fabric)| {
+                !fabric.existing && !topology.ports_of_host(id, *host).is_empty()
+            })
+        };
+        let lists_hosts = !design.cluster.has(Existing::Kubernetes)
+            && matches!(
+                design.cluster.distribution,
+                Distribution::Kubeadm | Distribution::K3s | Distribution::Rke2
+            );
+
+        let command = if self.pool.hosts.iter().all(is_cabled) {
+            format!("grep -m 1 ',{node},' network/cables.csv")
+        } else if lists_hosts {
+            format!("grep '^{node},' hosts/{}/hosts.csv", self.pool.name)
+        } else {
+            return rule;
+        };
+        located(rule, format!("To find the rack and unit, run `{command}` in the bundle."))
+    }
+
+    pub(super) fn xids(&self) -> Vec<Rule> {
+        let series = self.dcgm_series("DCGM_FI_DEV_XID_ERRORS");
+        let codes = format!("count_values by (Hostname, hostname, gpu) (\"xid\", {series})");
+        let with = |operator: &str, list: &str| {
+            format!(
+                "label_replace({codes}, \"listed\", \"yes\", \"xid\", \"{list}\") {operator} on \
+                    (listed) \
+                label_replace(vector(1), \"listed\", \"yes\", \"\", \"\")"
+            )
+        };
+        let classes = [
+            ("GpuXidApplication", "info", with("and", RESTART_APPLICATION)),
+            ("GpuXidReset", "critical", with("and", RESET)),
+            ("GpuXid", "warning", with("unless", &[RESTART_APPLICATION, IGNORE, RESET].join("|"))),
+        ];
+        let rule = |(name, severity, expr): (&str, &str, String)| {
+            let summary = "GPU {{ $labels.gpu }} reports Xid {{ $labels.xid }}.";
+            self.gpu_error(name, severity, expr, summary)
+        };
+        classes.map(rule).into()
+    }
+
+    /// The hosts in service, grouped by their system.
+    fn equal_hosts(&self) -> Vec<(HostId, PoolAlerts<'_>)> {
+        let (d, mut groups) = (self.input.design(), BTreeMap::<_, Vec<HostId>>::new());
+        for host in self.pool.hosts.iter().filter(|host| d.is_in_service(**host)) {
+            groups.entry(d.hosts[*host].system.id.index()).or_default().push(*host);
+        }
+        let own = |hosts: &[HostId]| PoolAlerts {
+            hosts: pattern(d, hosts),
+            title: self.title.clone(),
+            ..*self
+        };
+        groups.into_values().map(|hosts| (hosts[0], own(&hosts))).collect()
+    }
+
+    pub(super) fn node_gpus_missing(&self) -> Option<Rule> {
+        let (d, mut parts) = (self.input.design(), Vec::new());
+        for (host, group) in self.equal_hosts() {
+            let resources = resources::gpus(d, self.pool, host).into_iter();
+            for (name, amount) in
+                resources.filter(|(name, _)| !resources::by_claim(d, self.pool, name))
+            {
+                let filter = format!("resource=\"{}\", ", name.replace(['.', '/', '-'], "_"));
+                parts.push(format!(
+                    "{} < {amount}",
+                    group.series("kube_node_status_allocatable", &filter, "node")
+                ));
+            }
+        }
+        let summary =
+            "Node {{ $labels.node }} offers {{ $value }} GPUs, which is fewer than in the design.";
+        let name = format!("{}NodeGpusMissing", self.title);
+        let rule =
+            alert(name, parts.join(" or "), "10m", "critical", summary, &self.pool.at.source);
+        (!parts.is_empty()).then(|| self.of_host(rule, "{{ $labels.node }}"))
+    }
+
+    /// Ports without a planned cable have no alert.
+    pub(super) fn ports(&self) -> Vec<Rule> {
+        let (d, topology) = (self.input.design(), &self.input.compilation.topology);
+        let (mut down, mut slow, mut ports) = (Vec::new(), Vec::new(), BTreeMap::new());
+        for (host, group) in self.equal_hosts() {
+            // The devices by their metrics of state and rate, and by their planned Mb/s.
+            let mut devices = BTreeMap::<_, Vec<String>>::new();
+            for link in &topology.links {
+                let (End::Host(port), fabric) = (link.a, &d.fabrics[link.fabric()]) else {
+                    continue;
+                };
+                if port.host != host || fabric.management || fabric.planes > 1 {
+                    continue;
+                }
+                let (metrics, name) =
+                    match (fabric.is_infiniband() || fabric.is_training(), device(d, port)) {
+                        (true, None) => continue,
+                        // `RailSlow` has the rate of the rails.
+                        (true, Some(name)) if fabric.is_training() => {
+                            (("node_infiniband_state_id", 4, ""), name.into())
+                        }
+                        (true, Some(name)) => (
+                            (
+                                "node_infiniband_state_id",
+                                4,
+                                "node_infiniband_rate_bytes_per_second",
+                            ),
+                            name.into(),
+                        ),
+                        (false, _) => (
+                            ("node_network_up", 1, "node_network_speed_bytes"),
+                            addresses::interface(d, fabric, port),
+                        ),
+                    };
+                ports.insert(name.clone(), port);
+                devices.entry((metrics, link.rate)).or_default().push(name);
+            }
+            let nodes = group.series("kube_pod_info", "", "node");
+            for (((state, up, rate), mbps), names) in devices {
+                let of = |metric: &str| {
+                    format!(
+                        "{metric}{{device=~{:?}}} * on (namespace, pod) group_left (node) {nodes}",
+                        names.join("|")
+                    )
+                };
+                down.push(format!("{} != {up}", of(state)));
+                slow.extend(
+                    (!rate.is_empty())
+                        .then(|| format!("{} < {} > 0", of(rate), u64::from(mbps) * 125_000)),
+                );
+            }
+        }
+        let rules =
+            [("PortDown", down, "is down"), ("PortSlow", slow, "runs below its planned rate")];
+        let rules = rules.into_iter().filter(|(_, parts, _)| !parts.is_empty()).map(
+            |(name, parts, state)| {
+                let summary = format!(
+                    "Port {{{{ $labels.device }}}} of node {{{{ $labels.node }}}} {state}."
+                );
+                let rule = alert(
+                    format!("{}{name}", self.title),
+                    parts.join(" or "),
+                    "5m",
+                    "critical",
+                    summary,
+                    &self.pool.at.source,
+                );
+                of_port(rule, d, ports.clone().into_iter())
+            },
+        );
+        rules.collect()
+    }
+}

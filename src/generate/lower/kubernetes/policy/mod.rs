@@ -1,0 +1,48 @@
+//! Generates `policy/`, with NetworkPolicies, ResourceQuotas and RBAC.
+
+mod claims;
+mod network;
+mod quota;
+mod rights;
+
+use super::super::{Artifacts, object::Document};
+use super::Input;
+use super::namespaces::{Tenancy, namespace_exists, namespace_file, workload_namespaces};
+use crate::language::design::{Design, Workload};
+
+/// Generates `policy/`.
+pub fn lower(input: &Input, artifacts: &mut Artifacts) {
+    artifacts.objects(
+        "kubernetes/policy/longhorn.api.yaml",
+        Vec::from_iter(network::longhorn_policy(input)),
+    );
+
+    let claims = claims::Declared::find(input, artifacts);
+    let mut claim_quotas = Vec::new();
+    for (name, tenancy) in workload_namespaces(input) {
+        artifacts.objects(namespace_file("policy", &name), objects(input, &name, tenancy));
+        claim_quotas.extend(claims.quota(input, &name, tenancy));
+    }
+
+    // A quota must grow before its PVCs do, and `storage/` is applied before `policy/`.
+    artifacts.objects("kubernetes/namespaces/claims.policy.yaml", claim_quotas);
+}
+
+/// The NetworkPolicies, ResourceQuota and queue RBAC objects of a namespace.
+fn objects(input: &Input, namespace: &str, tenancy: Tenancy) -> Vec<Document> {
+    let mut objects = network::policies(input, namespace, tenancy);
+    objects.extend(
+        (!namespace_exists(input, namespace)).then(|| quota::quota(input, namespace, tenancy)),
+    );
+    objects.extend(
+        (tenancy.queued && !namespace_exists(input, namespace))
+            .then(|| quota::system_priorities(input, namespace, tenancy)),
+    );
+    let queues = input.design().queues.iter().filter(|q| q.namespace == namespace);
+    objects.extend(queues.flat_map(|queue| rights::queue_rbac(input, queue)));
+    objects
+}
+
+fn workloads_in<'a>(design: &'a Design, namespace: &str) -> impl Iterator<Item = &'a Workload> {
+    design.workloads.iter().filter(move |w| w.namespace == namespace)
+}

@@ -1,0 +1,147 @@
+//! Generates RBAC Roles and RoleBindings for each queue.
+
+use k8s_openapi::api::rbac::v1::{PolicyRule, Role, RoleBinding, RoleRef, Subject};
+
+use super::super::super::kinds::strings;
+use super::super::super::object::Document;
+use super::super::Input;
+use super::super::admission::secrets;
+use crate::language::design::{Cluster, Controller, Defaults, Design, Queue, Scheduler, Workload};
+
+const RBAC: &str = "rbac.authorization.k8s.io";
+const ALL: &[&str] = &["get", "list", "watch", "create", "update", "patch", "delete"];
+const READ: &[&str] = &["get", "list", "watch"];
+
+/// The user and admin Roles of a queue, bound to the groups `<queue>` and `<queue>-admins`.
+pub(super) fn queue_rbac(input: &Input, queue: &Queue) -> Vec<Document> {
+    let (user, admin) = (format!("{}-user", queue.name), format!("{}-admin", queue.name));
+    let access = SchedulerAccess::of(input.design().cluster.scheduler);
+    let users = user_rules(input, queue, &access);
+    let admins = admin_rules(&users, &access);
+    vec![
+        role(input, queue, &user, users).because(
+            "/rules",
+            "Users cannot create pods directly. They must submit jobs through the queue.",
+        ),
+        role(input, queue, &admin, admins).because(
+            "/rules",
+            "Admins can also suspend and resume jobs, delete pods and manage Secrets.",
+        ),
+        binding(input, queue, &user, subjects(input, &queue.name, &queue.groups, &queue.users)),
+        binding(input, queue, &admin, subjects(input, &format!("{admin}s"), &[], &[])),
+    ]
+}
+
+/// The scheduler's job resources, and the verbs granted to users and admins.
+struct SchedulerAccess {
+    group: &'static str,
+    resources: &'static [&'static str],
+    users: &'static [&'static str],
+    admins: &'static [&'static str],
+}
+
+impl SchedulerAccess {
+    fn of(scheduler: Scheduler) -> Self {
+        let (group, resources, users, admins): (_, &[&str], _, _) = match scheduler {
+            Scheduler::Kueue => ("kueue.x-k8s.io", &["localqueues", "workloads"], READ, ALL),
+            Scheduler::Volcano => ("scheduling.volcano.sh", &["podgroups"], ALL, ALL),
+            Scheduler::Kai => ("scheduling.run.ai", &["podgroups"], READ, ALL),
+            Scheduler::Kube => ("", &["resourcequotas"], READ, READ),
+        };
+        Self { group, resources, users, admins }
+    }
+}
+
+fn rule(group: &str, resources: &[&str], verbs: &[&str]) -> PolicyRule {
+    PolicyRule {
+        api_groups: Some(strings([group])),
+        resources: Some(strings(resources.iter().copied())),
+        verbs: strings(verbs.iter().copied()),
+        ..Default::default()
+    }
+}
+
+fn user_rules(input: &Input, queue: &Queue, access: &SchedulerAccess) -> Vec<PolicyRule> {
+    let mut rules: Vec<PolicyRule> = Vec::new();
+    for controller in controllers(input, queue) {
+        let rule = rule(controller.group(), &[&controller.resource()], ALL);
+        if !rules.contains(&rule) {
+            rules.push(rule);
+        }
+    }
+    rules.extend([
+        rule(access.group, access.resources, access.users),
+        rule("", &["pods", "pods/log", "events", "persistentvolumeclaims"], READ),
+        rule("", &["pods/exec", "pods/portforward"], &["get", "create"]),
+        rule("", &["configmaps"], ALL),
+    ]);
+    if input.design().lock.has(Defaults::DAILY_RIGHTS)
+        && controllers(input, queue).contains(&Controller::TrainJob)
+    {
+        rules.push(rule(Controller::TrainJob.group(), &["trainingruntimes"], ALL));
+    }
+    if secrets::are_allowed(input, &queue.namespace) {
+        rules.push(rule("", &["secrets"], &["create"]));
+    }
+    rules.extend(input.design().cluster.login.iter().map(|_| rule("", &["resourcequotas"], READ)));
+    rules
+}
+
+/// The kinds that users can submit: Job, JobSet and the kinds of the queue's declared workloads.
+fn controllers(input: &Input, queue: &Queue) -> Vec<Controller> {
+    let workloads = input.design().workloads.iter().zip(&input.compilation.nodes.pods);
+    let queued = workloads.filter(|(w, _)| uses_queue(input.design(), w, queue));
+    let declared = queued
+        .flat_map(|(_, shapes)| shapes)
+        .map(|shape| shape.controller)
+        .filter(|controller| controller.is_queued());
+    [Controller::JobSet, Controller::Job].into_iter().chain(declared).collect()
+}
+
+fn uses_queue(design: &Design, workload: &Workload, queue: &Queue) -> bool {
+    workload.queue.is_some_and(|id| design.queues[id].name == queue.name)
+}
+
+fn admin_rules(users: &[PolicyRule], access: &SchedulerAccess) -> Vec<PolicyRule> {
+    let more = [
+        rule(access.group, access.resources, access.admins),
+        rule("", &["pods"], &["delete"]),
+        rule("", &["secrets", "persistentvolumeclaims"], ALL),
+    ];
+    users.iter().cloned().chain(more).collect()
+}
+
+fn role(input: &Input, queue: &Queue, name: &str, rules: Vec<PolicyRule>) -> Document {
+    let object = Role { rules: Some(rules), ..Default::default() };
+    input.maker.namespaced(&queue.at, &queue.namespace, name, object)
+}
+
+/// Binds a Role to its users.
+fn binding(input: &Input, queue: &Queue, role: &str, subjects: Vec<Subject>) -> Document {
+    let object =
+        RoleBinding { role_ref: role_ref(role), subjects: Some(subjects), ..Default::default() };
+    input
+        .maker
+        .namespaced(&queue.at, &queue.namespace, role, object)
+        .because("/subjects", "This group must exist in your identity provider.")
+}
+
+fn role_ref(role: &str) -> RoleRef {
+    RoleRef { api_group: Some(RBAC.into()), kind: "Role".into(), name: role.to_owned() }
+}
+
+/// A client certificate names the group `own`. The names in a token get a prefix.
+fn subjects(input: &Input, own: &str, groups: &[String], users: &[String]) -> Vec<Subject> {
+    let prefix = input.design().cluster.issuer().map_or("", |_| Cluster::OIDC_PREFIX);
+    let subject = |kind: &str, prefix: &str, name: &str| Subject {
+        api_group: Some(RBAC.into()),
+        kind: kind.into(),
+        name: format!("{prefix}{name}"),
+        namespace: None,
+    };
+    let mut all = vec![subject("Group", "", own), subject("Group", prefix, own)];
+    all.dedup();
+    all.extend(groups.iter().map(|name| subject("Group", prefix, name)));
+    all.extend(users.iter().map(|name| subject("User", prefix, name)));
+    all
+}

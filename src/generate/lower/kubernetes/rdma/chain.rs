@@ -1,0 +1,55 @@
+//! The CNI plugins that run after a RoCE interface is added to a pod.
+
+use serde_json::{Value, json};
+
+use super::{Rail, ports_of};
+use crate::generate::lower::kinds::multus::{
+    NetworkAttachmentDefinition, NetworkAttachmentDefinitionSpec,
+};
+use crate::generate::lower::object::Document;
+use crate::language::design::{Ipam, Network};
+
+/// The plugin that keeps the rails of a pod apart, if it has several. By default, Linux answers ARP
+/// on every interface, and RHEL drops packets that arrive from another rail.
+pub(super) fn rail_isolation(rail: &Rail, network: &Network) -> Option<Value> {
+    let design = rail.input.design();
+    let mut users =
+        rail.pods().users.iter().filter(|user| user.attachment == rail.attachment_name());
+    if rail.infiniband() || users.all(|user| ports_of(design, &design.pools[user.pool]).len() < 2) {
+        return None;
+    }
+    // OpenShift allows only a few sysctls in `tuning`. Routed rails need only source routing.
+    if design.cluster.distribution.is_platform() {
+        return network.is_pairs().then(|| json!({ "type": "sbr" }));
+    }
+    let sysctl = json!({
+        "net.ipv4.conf.all.arp_ignore": "1",
+        "net.ipv4.conf.all.arp_announce": "2",
+        "net.ipv4.conf.all.rp_filter": "2",
+    });
+    Some(json!({ "type": "tuning", "sysctl": sysctl }))
+}
+
+/// A NetworkAttachmentDefinition for `plugin` and [`rail_isolation`], which HostDeviceNetwork and
+/// MacvlanNetwork cannot express. Clusters with older defaults keep those objects.
+pub(super) fn attachment(
+    rail: &Rail,
+    network: &Network,
+    mut plugin: Value,
+    ipam: &str,
+) -> Option<Document> {
+    let isolation = rail_isolation(rail, network).filter(|_| rail.fabric().has_routed_defaults)?;
+    plugin["ipam"] = serde_json::from_str(ipam).ok()?;
+    if network.ipam == Ipam::Static {
+        plugin["capabilities"] = json!({ "ips": true });
+    }
+    let name = rail.attachment_name();
+    let config = json!({ "cniVersion": "0.3.1", "name": name, "plugins": [plugin, isolation] });
+    let spec = NetworkAttachmentDefinitionSpec { config: format!("{config:#}\n") };
+    let object = NetworkAttachmentDefinition { spec, ..Default::default() };
+    let document = rail.input.maker.namespaced(&network.at, "default", &name, object);
+    Some(document.because(
+        "/spec/config",
+        "The second plugin keeps the traffic of each rail on its own interface.",
+    ))
+}

@@ -1,0 +1,247 @@
+//! Generates Kueue topologies, flavors, quotas and queues.
+
+mod policies;
+
+use std::collections::BTreeSet;
+
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+
+use super::super::super::kinds::kueue::{
+    Check, Checks, ClusterQueue, ClusterQueueSpec, Cohort, CohortSpec, FairSharing, FlavorQuotas,
+    Level, LocalQueue, LocalQueueSpec, Preemption, ResourceFlavor, ResourceFlavorSpec,
+    ResourceGroup, ResourceQuota, Topology, TopologySpec,
+};
+use super::super::super::kinds::{StringMap, non_empty, string_map};
+use super::super::super::{Artifacts, object::Document};
+use super::super::Input;
+use super::{Backend, cohorts, level_keys, priority_name};
+use crate::language::design::{self, Design, Origin, Place, Queue, QueueId, Reclaim, Workload};
+use crate::plan::nodes::queues::quotas::{Flavor, Quota, Quotas, flavor_label};
+use crate::plan::nodes::queues::requests::priority;
+use crate::plan::nodes::{PodShape, format_amount, levels};
+use crate::support::base::compact::map_of;
+
+/// The label that names an object's WorkloadPriorityClass.
+pub const PRIORITY_LABEL: &str = "kueue.x-k8s.io/priority-class";
+/// The label with the seconds after which Kueue stops an admitted job.
+pub const TIME_LIMIT_LABEL: &str = "kueue.x-k8s.io/max-exec-time-seconds";
+/// The label that assigns an object to a LocalQueue.
+pub const QUEUE_LABEL: &str = "kueue.x-k8s.io/queue-name";
+
+/// Kueue admits whole workloads, and kube-scheduler binds the pods to the nodes that Kueue assigns.
+pub(super) const MODE: Backend = Backend {
+    queues: lower,
+    label_controller,
+    pod_metadata,
+    gang: |_, _, _| None,
+    priorities: [1000, 500, 2000],
+};
+
+/// Adds the labels for the queue, the priority and the time limit.
+fn label_controller(input: &Input, workload: &Workload, document: Document) -> Document {
+    let d = input.design();
+    let queue = workload.queue.map_or("", |queue| &d.queues[queue].name);
+    let document = document
+        .label(QUEUE_LABEL, queue)
+        .label(PRIORITY_LABEL, &priority_name(priority(d, workload)));
+    match workload.queue.and_then(|queue| d.queues[queue].time_limit) {
+        Some(limit) if !workload.is_served() => {
+            document.label(TIME_LIMIT_LABEL, &limit.whole().to_string())
+        }
+        _ => document,
+    }
+}
+
+/// The topology annotations. A leader with a separate pod template is grouped with its workers.
+fn pod_metadata(input: &Input, workload: &Workload, shape: &PodShape) -> (StringMap, StringMap) {
+    let place = levels::place(input.design(), &input.compilation.nodes, workload);
+    let mut annotations = topology_annotations(input.design(), &place);
+    if !annotations.is_empty() && has_leader_template(workload, shape) {
+        annotations.insert("kueue.x-k8s.io/podset-group-name".into(), workload.name.clone());
+    }
+    (StringMap::new(), annotations)
+}
+
+fn topology_annotations(design: &Design, placement: &Place) -> StringMap {
+    let key = |level| levels::key(design, level);
+    match (placement.within, placement.prefer, placement.slice) {
+        (Some(level), _, Some(slice)) => string_map([
+            ("kueue.x-k8s.io/podset-slice-required-topology", key(level)),
+            ("kueue.x-k8s.io/podset-slice-size", slice.to_string()),
+        ]),
+        (Some(level), _, None) => {
+            string_map([("kueue.x-k8s.io/podset-required-topology", key(level))])
+        }
+        (None, Some(level), _) => {
+            string_map([("kueue.x-k8s.io/podset-preferred-topology", key(level))])
+        }
+        _ => StringMap::new(),
+    }
+}
+
+/// Whether the leader has a separate pod template and the topology level applies to the whole gang.
+fn has_leader_template(workload: &Workload, shape: &PodShape) -> bool {
+    shape.gang > 1 && workload.place.slice.is_none() && shape.controller.templates().0.is_some()
+}
+
+fn lower(input: &Input, artifacts: &mut Artifacts) {
+    let flavors = input.compilation.nodes.admission.quotas.flavors.iter();
+    let flavors = map_of(flavors.map(|flavor| (&flavor.pools, flavor))).into_values();
+    let flavors = flavors.flat_map(|each| [topology(input, each), flavor(input, each)]);
+    artifacts.objects("kubernetes/scheduling/topology.yaml", flavors.collect());
+    artifacts.objects("kubernetes/scheduling/queues.yaml", queues(input));
+    artifacts.objects("kubernetes/scheduling/policies.yaml", policies::all(input));
+}
+
+fn queues(input: &Input) -> Vec<Document> {
+    let (d, namespaces) = (input.design(), &input.compilation.nodes.admission.namespaces);
+    let mut out: Vec<Document> = cohorts(d, Queue::cohorts)
+        .into_iter()
+        .map(|(entry, at)| cohort(input, entry, at))
+        .collect();
+    let mut homes = d.queues.map(|_| Vec::new());
+    for (name, namespace) in namespaces {
+        namespace.queues.iter().for_each(|queue| homes[*queue].push(name.as_str()));
+    }
+    out.extend(homes.with_ids().map(|(id, homes)| cluster_queue(input, id, homes)));
+    for (queue, homes) in d.queues.iter().zip(&homes) {
+        out.extend(homes.iter().map(|home| local_queue(input, queue, home, &queue.name)));
+    }
+    for (home, namespace) in namespaces {
+        let is_free = namespace.queues.iter().all(|queue| d.queues[*queue].name != "default");
+        out.extend(namespace.default.filter(|_| is_free).map(|queue| {
+            local_queue(input, &d.queues[queue], home, "default")
+                .because("/metadata/name", "Kueue submits jobs and pods that name no queue here.")
+        }));
+    }
+    out
+}
+
+fn cohort(input: &Input, (name, parent_name): super::Cohort, at: &Origin) -> Document {
+    let spec = CohortSpec { parent_name };
+    input.maker.cluster(at, &name, Cohort { spec, ..Default::default() })
+}
+
+/// A LocalQueue, which connects a namespace to the ClusterQueue.
+fn local_queue(input: &Input, queue: &Queue, namespace: &str, name: &str) -> Document {
+    let spec = LocalQueueSpec { cluster_queue: queue.name.clone() };
+    input.maker.namespaced(&queue.at, namespace, name, LocalQueue { spec, ..Default::default() })
+}
+
+fn flavor(input: &Input, flavor: &Flavor) -> Document {
+    let (d, mut tolerations) = (input.design(), Vec::new());
+    for toleration in flavor.pools.iter().flat_map(|pool| input.tolerations(*pool)) {
+        if !tolerations.contains(&toleration) {
+            tolerations.push(toleration);
+        }
+    }
+    let first = &d.pools[flavor.pools[0]];
+    let node_labels = match flavor.pools[..] {
+        [_] => input.selector(first),
+        _ => string_map([(flavor_label(d, flavor), "true")]),
+    };
+    let spec = ResourceFlavorSpec { topology_name: flavor.name.clone(), node_labels, tolerations };
+    let object = ResourceFlavor { spec, ..Default::default() };
+    input.maker.cluster(&first.at, &flavor.name, object).because(
+        "/spec/tolerations",
+        "Set instead of nodeTaints, because Kueue reads the pod template before the RuntimeClass \
+        adds its tolerations.",
+    )
+}
+
+fn topology(input: &Input, flavor: &Flavor) -> Document {
+    let first = flavor.pools[0];
+    let levels = level_keys(input, first).map(|node_label| Level { node_label }).collect();
+    let topology = Topology { spec: TopologySpec { levels }, ..Default::default() };
+    input.maker.cluster(&input.design().pools[first].at, &flavor.name, topology).because(
+        "/spec/levels",
+        "Ordered from the widest level to the narrowest. This field is immutable, so a change \
+        requires a new Topology and ResourceFlavor.",
+    )
+}
+
+fn cluster_queue(input: &Input, id: QueueId, namespaces: &[&str]) -> Document {
+    let queue = &input.design().queues[id];
+    let spec = ClusterQueueSpec {
+        cohort_name: queue.cohorts().pop().map(|(name, _)| name),
+        fair_sharing: (queue.weight != 1).then_some(FairSharing { weight: queue.weight }),
+        admission_checks_strategy: checks(queue),
+        namespace_selector: policies::in_namespaces(namespaces),
+        queueing_strategy: "BestEffortFIFO",
+        preemption: preemption(queue),
+        resource_groups: vec![resources(&input.compilation.nodes.admission.quotas, id)],
+    };
+    input
+        .maker
+        .cluster(&queue.at, &queue.name, ClusterQueue { spec, ..Default::default() })
+        .from("/spec/resourceGroups/0", queue.at.set("gpus"))
+        .because(
+            "/spec/resourceGroups/0/coveredResources",
+            "Lists every resource that pods can request. Kueue does not admit jobs that request \
+            other resources.",
+        )
+        .because(
+            "/spec/resourceGroups/0/flavors",
+            "A resource that the design does not limit gets all that the nodes have.",
+        )
+}
+
+fn checks(queue: &Queue) -> Option<Checks> {
+    let checks = queue.checks.iter().map(|name| Check { name: name.clone() }).collect();
+    Some(Checks { admission_checks: non_empty(checks)? })
+}
+
+fn preemption(queue: &Queue) -> Preemption {
+    Preemption {
+        within_cluster_queue: preemption_policy(queue.preemption),
+        reclaim_within_cohort: reclaim_policy(queue.reclaim),
+    }
+}
+
+/// The policy for preempting workloads in the same queue.
+fn preemption_policy(policy: design::Preemption) -> &'static str {
+    match policy {
+        design::Preemption::Never => "Never",
+        design::Preemption::LowerOrNewerEqual => "LowerOrNewerEqualPriority",
+        design::Preemption::LowerPriority => "LowerPriority",
+    }
+}
+
+/// The policy for preempting workloads that have borrowed this queue's quota.
+fn reclaim_policy(reclaim: Reclaim) -> &'static str {
+    match reclaim {
+        Reclaim::Never => "Never",
+        Reclaim::LowerPriority => "LowerPriority",
+        Reclaim::Any => "Any",
+    }
+}
+
+/// Kueue tries the flavors in the order in which the design lists their pools.
+fn resources(quotas: &Quotas, queue: QueueId) -> ResourceGroup {
+    let own = &quotas.of_queue[queue];
+    let names = own
+        .iter()
+        .flat_map(|quota| quotas.flavors[quota.flavor].total.keys().chain(quota.limits.keys()));
+    let covered: BTreeSet<&String> = names.collect();
+    let flavor = |quota: &Quota| FlavorQuotas {
+        name: quotas.flavors[quota.flavor].name.clone(),
+        resources: covered.iter().map(|name| resource(quotas, queue, quota, name)).collect(),
+    };
+    ResourceGroup {
+        flavors: own.iter().map(flavor).collect(),
+        covered_resources: covered.into_iter().cloned().collect(),
+    }
+}
+
+fn resource(quotas: &Quotas, queue: QueueId, quota: &Quota, name: &str) -> ResourceQuota {
+    let limit = quotas.limit(quota, name);
+    let quantity = |amount| Quantity(format_amount(name, amount));
+    // Kueue accepts these limits only in a cohort.
+    let in_cohort = |amount: Option<i128>| quotas.cohorts[queue].and(amount).map(quantity);
+    ResourceQuota {
+        name: name.to_owned(),
+        nominal_quota: quantity(limit.nominal),
+        borrowing_limit: in_cohort(limit.borrow),
+        lending_limit: in_cohort(limit.lend),
+    }
+}

@@ -1,0 +1,134 @@
+//! Generates the admission policies that Kueue's own settings cannot replace.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use k8s_openapi::api::admissionregistration::v1::{
+    ApplyConfiguration, MatchCondition, MatchResources, MutatingAdmissionPolicySpec, Mutation,
+    NamedRuleWithOperations, ValidatingAdmissionPolicySpec, Validation,
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
+use serde_json::json;
+
+use super::super::priority_name;
+use super::{PRIORITY_LABEL, QUEUE_LABEL};
+use crate::generate::lower::kubernetes::Input;
+use crate::generate::lower::kubernetes::admission::objects::{mutating, validating};
+use crate::language::design::{Controller, Existing};
+use crate::plan::nodes::queues::quotas::default_priority;
+use crate::plan::nodes::resources::is_gpu;
+use crate::plan::objects::kinds::{labelled, strings};
+use crate::plan::objects::object::Document;
+use crate::support::versions::Feature;
+
+pub fn all(input: &Input) -> Vec<Document> {
+    queued_gpus(input).into_iter().chain(priorities(input)).flatten().collect()
+}
+
+pub fn in_namespaces(names: &[&str]) -> LabelSelector {
+    const KEY: &str = "kubernetes.io/metadata.name";
+    if let [name] = names {
+        return labelled(KEY, name);
+    }
+    let values = Some(strings(names.iter().copied()));
+    let any = LabelSelectorRequirement { key: KEY.into(), operator: "In".into(), values };
+    LabelSelector { match_expressions: Some(vec![any]), match_labels: None }
+}
+
+fn on_creation(kinds: &[Controller], namespaces: &[&str]) -> MatchResources {
+    let rule = NamedRuleWithOperations {
+        api_groups: Some(strings(BTreeSet::from_iter(kinds.iter().map(|kind| kind.group())))),
+        api_versions: Some(strings(["*"])),
+        operations: Some(strings(["CREATE"])),
+        resources: Some(strings(BTreeSet::from_iter(kinds.iter().map(|kind| kind.resource())))),
+        ..Default::default()
+    };
+    MatchResources {
+        namespace_selector: Some(in_namespaces(namespaces)),
+        resource_rules: Some(vec![rule]),
+        ..Default::default()
+    }
+}
+
+/// Refuses GPU pods that Kueue does not manage, in the namespaces where it does not queue all pods.
+fn queued_gpus(input: &Input) -> Option<[Document; 2]> {
+    const NAME: &str = "aic-queued-gpus";
+    let (cluster, nodes) = (&input.design().cluster, &input.compilation.nodes);
+    let open = nodes.admission.namespaces.iter().filter(|(name, namespace)| {
+        (namespace.default.is_none() || cluster.has(Existing::Scheduler))
+            && namespace.unqueued.is_empty()
+            && !cluster.has_namespace(name)
+    });
+    let namespaces = Vec::from_iter(open.map(|(name, _)| name.as_str()));
+    namespaces.first()?;
+    let resources = nodes.shapes.iter().flat_map(|shape| shape.allocatable.keys());
+    let gpus = json!(BTreeSet::from_iter(resources.filter(|name| is_gpu(name))));
+    let validation = Validation {
+        expression: format!(
+            "object.spec.?schedulingGates.orValue([]).exists(g, \
+            g.name.startsWith('kueue.x-k8s.io/')) \
+            || !has(object.spec.resourceClaims) && !(object.spec.containers + \
+            object.spec.?initContainers.orValue([])).exists(c, has(c.resources.limits) && \
+            {gpus}.exists(name, name in c.resources.limits))"
+        ),
+        message: Some(format!(
+            "a pod with GPUs needs a queue; add the label {QUEUE_LABEL} to its job"
+        )),
+        ..Default::default()
+    };
+    let spec = ValidatingAdmissionPolicySpec {
+        failure_policy: Some("Fail".into()),
+        match_constraints: Some(on_creation(&[Controller::Pod], &namespaces)),
+        validations: Some(vec![validation]),
+        ..Default::default()
+    };
+    let reason = "Kueue adds a scheduling gate to each pod that it manages. A ResourceQuota would \
+        also count waiting pods, and so prevent preemption.";
+    Some(validating(input, (&cluster.at, "scheduler"), NAME, spec, reason))
+}
+
+/// Gives submitted jobs the priority of their queue, if it differs from Kueue's default.
+fn priorities(input: &Input) -> Option<[Document; 2]> {
+    const NAME: &str = "aic-queue-priority";
+    let (d, mut classes) = (input.design(), BTreeMap::new());
+    let default = default_priority(d);
+    let mut namespaces = Vec::new();
+    for (home, namespace) in &input.compilation.nodes.admission.namespaces {
+        let named = namespace.queues.iter().map(|id| (&*d.queues[*id].name, *id));
+        let unnamed = namespace.default.into_iter().flat_map(|id| [("", id), ("default", id)]);
+        for (name, id) in unnamed.chain(named).filter(|(_, id)| d.queues[*id].priority != default) {
+            classes.insert(format!("{home}/{name}"), priority_name(d.queues[id].priority));
+            namespaces.push(home.as_str());
+        }
+    }
+    namespaces.dedup();
+    if classes.is_empty() || !Feature::MutatingPolicies.is_in(&d.cluster.kubernetes) {
+        return None;
+    }
+    let (classes, labels) = (json!(classes), "object.metadata.?labels");
+    let queue = format!("request.namespace + '/' + {labels}[?'{QUEUE_LABEL}'].orValue('')");
+    let expression = format!(
+        "Object{{metadata: Object.metadata{{labels: {{'{PRIORITY_LABEL}': {classes}[{queue}]}}}}}}"
+    );
+    let kinds = Vec::from_iter(Controller::ALL.into_iter().filter(|kind| {
+        !matches!(kind, Controller::ReplicaSet | Controller::CronJob | Controller::VolcanoJob)
+    }));
+    let spec = MutatingAdmissionPolicySpec {
+        failure_policy: Some("Fail".into()),
+        reinvocation_policy: Some("Never".into()),
+        match_constraints: Some(on_creation(&kinds, &namespaces)),
+        match_conditions: Some(vec![MatchCondition {
+            name: "no-priority".into(),
+            expression: format!(
+                "!{labels}[?'{PRIORITY_LABEL}'].hasValue() && {queue} in {classes}"
+            ),
+        }]),
+        mutations: Some(vec![Mutation {
+            patch_type: "ApplyConfiguration".into(),
+            apply_configuration: Some(ApplyConfiguration { expression: Some(expression) }),
+            json_patch: None,
+        }]),
+        ..Default::default()
+    };
+    let reason = "Gives a job without a priority label the priority of its queue.";
+    Some(mutating(input, (&d.cluster.at, "scheduler"), NAME, spec, reason))
+}

@@ -1,0 +1,60 @@
+//! Generates `cufile.json` for pods that use GPUDirect Storage. Without this file, cuFile silently
+//! falls back to copying through CPU memory.
+//!
+//! Source: docs.nvidia.com/gpudirect-storage, "Configuration and Troubleshooting", parameters of
+//! cufile.json.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Map, Value, json};
+
+use super::super::super::object::Document;
+use super::super::Input;
+use super::super::pods::file_config_map;
+use crate::language::design::{Design, Storage, Workload};
+use crate::support::base::compact::Order as _;
+
+/// The name of the ConfigMap and of its pod volume.
+pub const CONFIGURATION: &str = "cufile";
+/// The mount path of the ConfigMap.
+pub const FOLDER: &str = "/etc/cufile";
+
+/// Whether a workload mounts a volume that uses GPUDirect Storage.
+pub fn used(design: &Design, workload: &Workload) -> bool {
+    workload.mounts.iter().any(|mount| design.storages[design.volumes[mount.volume].storage].gds)
+}
+
+fn content(design: &Design) -> Value {
+    let mut drivers = Vec::from_iter(design.storages.iter().filter(|s| s.gds).map(Storage::driver));
+    drivers.order_by_key(|driver| driver.word);
+    let settings = drivers.into_iter().filter_map(|driver| (driver.cufile)());
+    let systems: Map<String, Value> = settings.map(|(name, value)| (name.into(), value)).collect();
+    json!({
+        "properties": {
+            "allow_compat_mode": false, "use_poll_mode": false, "max_direct_io_size_kb": 16384
+        },
+        "fs": systems
+    })
+}
+
+/// One ConfigMap per namespace that uses GPUDirect Storage.
+pub(super) fn configurations(input: &Input) -> Vec<Document> {
+    let d = input.design();
+    let Some(storage) = d.storages.iter().find(|s| s.gds) else { return Vec::new() };
+    let text = format!("{:#}\n", content(d));
+    let namespaces = namespaces(d).into_iter();
+    namespaces.map(|name| configuration(input, storage, name, &text)).collect()
+}
+
+fn namespaces(design: &Design) -> BTreeSet<&str> {
+    design.workloads.iter().filter(|w| used(design, w)).map(|w| w.namespace.as_str()).collect()
+}
+
+fn configuration(input: &Input, storage: &Storage, namespace: &str, text: &str) -> Document {
+    let map = file_config_map("cufile.json", text);
+    input.maker.namespaced((&storage.at, "gds"), namespace, CONFIGURATION, map).because(
+        "/data",
+        "`allow_compat_mode` is off, so I/O without a direct path fails instead of silently \
+        copying through CPU memory.",
+    )
+}

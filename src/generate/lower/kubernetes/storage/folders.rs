@@ -1,0 +1,55 @@
+//! Generates StorageClasses for volumes stored in host directories. Sources: the examples in
+//! longhorn/longhorn 1.12, rancher/local-path-provisioner 0.0.37 and
+//! openebs/dynamic-localpv-provisioner 4.0.
+
+use k8s_openapi::api::storage::v1::StorageClass;
+
+use super::super::Input;
+use crate::generate::lower::kinds::{StringMap, string_map};
+use crate::generate::lower::object::Document;
+use crate::language::design::distributions::K3S_CLASS;
+use crate::language::design::{Longhorn, Storage};
+
+fn class(input: &Input, storage: &Storage, parameters: Option<StringMap>) -> Document {
+    let is_local = storage.is_of_one_host();
+    let class = StorageClass {
+        provisioner: storage.driver().csi.into(),
+        parameters,
+        reclaim_policy: Some("Retain".into()),
+        volume_binding_mode: Some(
+            if is_local { "WaitForFirstConsumer" } else { "Immediate" }.into(),
+        ),
+        allow_volume_expansion: Some(!is_local),
+        ..Default::default()
+    };
+    input
+        .maker
+        .cluster(&storage.at, &storage.name, class)
+        .because("/reclaimPolicy", "Keeps the data if the PVC or its namespace is deleted.")
+}
+
+pub fn longhorn(input: &Input, storage: &Storage, config: &Longhorn) -> Document {
+    let replicas = config.replicas.to_string();
+    let parameters = string_map([
+        ("numberOfReplicas", &*replicas),
+        ("staleReplicaTimeout", "30"),
+        ("fsType", "ext4"),
+    ]);
+    class(input, storage, Some(parameters))
+}
+
+/// k3s includes this provisioner, with a preset directory and the `local-path` StorageClass.
+pub fn local_path(input: &Input, storage: &Storage) -> Option<Document> {
+    let is_k3s = input.design().cluster.distribution.packages_driver(storage.word());
+    let parameters =
+        storage.folder().filter(|_| !is_k3s).map(|path| string_map([("nodePath", path)]));
+    (!is_k3s || storage.name != K3S_CLASS).then(|| class(input, storage, parameters))
+}
+
+pub fn openebs(input: &Input, storage: &Storage) -> Document {
+    let path = storage.folder().unwrap_or_default();
+    class(input, storage, None).annotation("openebs.io/cas-type", "local").annotation(
+        "cas.openebs.io/config",
+        format!("- name: StorageType\n  value: hostpath\n- name: BasePath\n  value: {path}\n"),
+    )
+}

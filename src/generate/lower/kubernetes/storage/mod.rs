@@ -1,0 +1,157 @@
+//! Generates `storage/`, with StorageClasses, storage backends and workload PVCs.
+
+mod ceph;
+mod direct;
+mod existing;
+mod folders;
+mod images;
+mod local;
+mod scratch;
+mod servers;
+mod snapshots;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use k8s_openapi::api::core::v1::{
+    PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements,
+};
+use k8s_openapi::api::storage::v1::StorageClass;
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+
+use super::super::kinds::strings;
+use super::super::{Artifacts, object::Document};
+use super::Input;
+use crate::language::design::{Access, Design, Storage, StorageId, StorageKind, Volume, VolumeId};
+use crate::plan::nodes::resources::format_bytes;
+use crate::support::base::compact::map_of;
+
+pub use crate::language::design::split_server as place;
+pub use direct::{
+    CONFIGURATION as DIRECT_CONFIGURATION, FOLDER as DIRECT_FOLDER, used as is_direct,
+};
+pub(crate) use scratch::scratch_class;
+pub use servers::directory;
+
+/// Generates `storage/`.
+pub fn lower(input: &Input, artifacts: &mut Artifacts) {
+    let d = input.design();
+    d.storages.iter().for_each(|storage| lower_backend(input, storage, artifacts));
+    let classes = d.storages.iter().flat_map(|storage| classes(input, storage));
+    let classes = classes.chain(scratch::classes(input)).collect();
+    artifacts.objects("kubernetes/storage/storageclasses.yaml", classes);
+    let claims = d.volumes.with_ids().flat_map(|(id, volume)| claims(input, id, volume)).collect();
+    artifacts.objects("kubernetes/storage/volumes.yaml", claims);
+    artifacts.objects("kubernetes/storage/snapshots.yaml", snapshots::lower(input));
+    artifacts.objects("kubernetes/storage/images.yaml", images::lower(input));
+    artifacts.objects("kubernetes/storage/direct.yaml", direct::configurations(input));
+}
+
+/// Generates the Ceph cluster or local PersistentVolumes for storage on the design's hosts.
+fn lower_backend(input: &Input, storage: &Storage, artifacts: &mut Artifacts) {
+    if let Some(cluster) = storage.ceph() {
+        ceph::lower(input, storage, cluster, artifacts);
+    }
+    if let Some(nvme) = storage.local() {
+        let file = format!("kubernetes/storage/disks-{}.yaml", storage.name);
+        artifacts.objects(file, local::volumes(input, storage, nvme));
+    }
+}
+
+fn classes(input: &Input, storage: &Storage) -> Vec<Document> {
+    match &storage.kind {
+        StorageKind::Ceph(cluster) => {
+            cluster.parts.iter().map(|part| ceph::class(input, storage, part)).collect()
+        }
+        StorageKind::LocalNvme(nvme) => vec![local::class(input, storage, nvme)],
+        StorageKind::Longhorn(config) => vec![folders::longhorn(input, storage, config)],
+        StorageKind::LocalPath(_) => folders::local_path(input, storage).into_iter().collect(),
+        StorageKind::Openebs(_) => vec![folders::openebs(input, storage)],
+        _ => servers::class(input, storage).into_iter().collect(),
+    }
+}
+
+/// The StorageClass name for a storage backend or one of its parts.
+pub fn class_of(design: &Design, storage: StorageId, part: Option<usize>) -> String {
+    design.storages[storage].class(part)
+}
+
+/// A StorageClass for statically provisioned volumes.
+fn static_class() -> StorageClass {
+    StorageClass { provisioner: "kubernetes.io/no-provisioner".into(), ..Default::default() }
+}
+
+/// The namespaces whose workloads mount a volume.
+fn namespaces(design: &Design, id: VolumeId) -> BTreeSet<&str> {
+    design
+        .workloads
+        .iter()
+        .filter(|w| w.mounts.iter().any(|m| m.volume == id))
+        .map(|w| w.namespace.as_str())
+        .chain(design.volumes[id].namespaces.iter().map(String::as_str))
+        .collect()
+}
+
+/// The PVC spec for a volume.
+pub fn claim(design: &Design, volume: &Volume) -> PersistentVolumeClaimSpec {
+    PersistentVolumeClaimSpec {
+        storage_class_name: Some(class_of(design, volume.storage, volume.part)),
+        access_modes: Some(strings([access_mode(volume.access)])),
+        resources: Some(VolumeResourceRequirements {
+            requests: Some(storage_size(volume.size.whole())),
+            ..Default::default()
+        }),
+        ..Default::default()
+    }
+}
+
+/// A `storage` resource list, used for PersistentVolume capacity and PVC requests.
+fn storage_size(bytes: i128) -> BTreeMap<String, Quantity> {
+    map_of([("storage".to_owned(), Quantity(format_bytes(bytes)))])
+}
+
+fn access_mode(access: Access) -> &'static str {
+    match access {
+        Access::ReadWriteMany => "ReadWriteMany",
+        Access::ReadOnlyMany => "ReadOnlyMany",
+        Access::ReadWriteOncePod => "ReadWriteOncePod",
+        Access::ReadWriteOnce => "ReadWriteOnce",
+    }
+}
+
+/// A PVC in each namespace that mounts the volume. Per-host volumes are claimed by each pod
+/// instead.
+fn claims(input: &Input, id: VolumeId, volume: &Volume) -> Vec<Document> {
+    if volume.per_host {
+        return Vec::new();
+    }
+    let namespaces = namespaces(input.design(), id).into_iter();
+    namespaces.flat_map(|namespace| claim_documents(input, volume, namespace)).collect()
+}
+
+/// The PVC in a namespace, preceded by its PersistentVolume if provisioning is static.
+fn claim_documents(input: &Input, volume: &Volume, namespace: &str) -> Vec<Document> {
+    let mut spec = claim(input.design(), volume);
+    let existing = servers::volume(input, volume, namespace, &spec);
+    spec.volume_name = existing.as_ref().map(|_| servers::volume_name(volume, namespace));
+    let claim = claim_in(input, volume, namespace, spec);
+    existing.into_iter().chain([with_snapshot_label(claim, volume)]).collect()
+}
+
+fn claim_in(
+    input: &Input,
+    volume: &Volume,
+    namespace: &str,
+    spec: PersistentVolumeClaimSpec,
+) -> Document {
+    let object = PersistentVolumeClaim { spec: Some(spec), ..Default::default() };
+    input
+        .maker
+        .namespaced(&volume.at, namespace, &volume.name, object)
+        .from("/spec/resources/requests/storage", volume.at.set("size"))
+        .from("/spec/accessModes/0", volume.at.set("access"))
+}
+
+/// Adds the label that the SnapshotSchedule selects, if the volume has snapshots.
+fn with_snapshot_label(claim: Document, volume: &Volume) -> Document {
+    if volume.snapshots.is_some() { claim.label(snapshots::NAME, &volume.name) } else { claim }
+}

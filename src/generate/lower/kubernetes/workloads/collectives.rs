@@ -1,0 +1,93 @@
+//! Environment variables for collective communication libraries such as NCCL, with YAML comments.
+
+use k8s_openapi::api::core::v1::EnvVar;
+
+use super::super::super::kinds::env_var;
+use super::template::Template;
+use crate::language::design::{Design, GpuVendor, Pool, Rdma};
+use crate::plan::simulate::collectives;
+
+/// The environment variables for an RDMA pod.
+pub(super) fn environment(template: &Template) -> Vec<EnvVar> {
+    collectives::environment(template.input.design(), template.pool, &template.ports())
+        .into_iter()
+        .map(|(name, value)| env_var(name, value))
+        .collect()
+}
+
+/// A variable name and its YAML comment.
+type Reason = (&'static str, &'static str);
+
+const SHARP: Reason = (
+    "NCCL_COLLNET_ENABLE",
+    "Enables in-network reduction (SHARP) through the image's nccl-rdma-sharp plugin. Setting \
+    NCCL_NET would disable the plugin.",
+);
+const GKE: Reason = (
+    "NCCL_NET",
+    "Uses Google's plugin from the host. If it is missing, NCCL fails instead of silently falling \
+    back to TCP.",
+);
+const EFA: Reason = (
+    "FI_PROVIDER",
+    "If EFA is unavailable, libfabric fails instead of silently falling back to TCP.",
+);
+const DEVICES: Reason = (
+    "NCCL_IB_HCA",
+    "Selects only the rail devices, because the pod sees all RDMA devices on the node.",
+);
+
+/// The YAML comments for variables that need an explanation. Empty if the design overrides them.
+pub(super) fn reasons(template: &Template) -> Vec<Reason> {
+    let (design, pool) = (template.input.design(), template.pool);
+    if omits_reasons(template) {
+        return Vec::new();
+    }
+    let cross = ("NCCL_CROSS_NIC", cross_nic_reason(design, pool));
+    if collectives::reduces(design, pool) {
+        return vec![SHARP, cross];
+    }
+    match pool.rdma.as_ref().map(|r| r.mode) {
+        Some(Rdma::Gke) => vec![GKE],
+        Some(Rdma::Efa) => vec![EFA],
+        mode => {
+            let devices = names_devices(template).then_some(DEVICES);
+            [("NCCL_NET", net_reason(mode)), cross].into_iter().chain(devices).collect()
+        }
+    }
+}
+
+/// Comments are omitted if the design sets the variables or the GPUs do not use NCCL.
+fn omits_reasons(template: &Template) -> bool {
+    template.input.design().gpu_vendor(template.pool) == GpuVendor::Intel
+        || template.sets_env("NCCL_NET")
+        || template.sets_env("NCCL_CROSS_NIC")
+}
+
+fn names_devices(template: &Template) -> bool {
+    let design = template.input.design();
+    !collectives::common_devices(design, template.pool, &template.ports()).is_empty()
+}
+
+fn cross_nic_reason(design: &Design, pool: &Pool) -> &'static str {
+    if collectives::rail_only(design, pool) {
+        "The rails are not connected to each other, so traffic must stay on one rail."
+    } else {
+        "The rails are connected to each other above the leaf switches."
+    }
+}
+
+fn net_reason(mode: Option<Rdma>) -> &'static str {
+    match mode {
+        Some(Rdma::HostDevice | Rdma::Dra) => {
+            "Without an RDMA device, NCCL fails instead of silently falling back to TCP.\n\
+            NCCL_IB_HCA is not set, because the pod sees only its allocated ports."
+        }
+        Some(Rdma::Sriov { .. }) => {
+            "Without an RDMA device, NCCL fails instead of silently falling back to TCP.\n\
+            NCCL_IB_HCA is not set, because the pod sees only its virtual functions, whose names \
+            differ from the host's devices."
+        }
+        _ => "Without an RDMA device, NCCL fails instead of silently falling back to TCP.",
+    }
+}

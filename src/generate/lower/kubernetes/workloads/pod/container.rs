@@ -1,0 +1,306 @@
+//! Builds a workload's container, including its environment, resources and probes.
+
+use std::collections::BTreeMap;
+
+use crate::plan::objects::metrics;
+use k8s_openapi::api::core::v1::{
+    Capabilities, Container, ContainerPort, EnvVar, HTTPGetAction, Lifecycle, LifecycleHandler,
+    Probe, ResourceRequirements, SeccompProfile, SecurityContext, SleepAction, TCPSocketAction,
+};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+
+use super::super::super::super::kinds::{env_var, int, non_empty, quantities, strings};
+use super::super::super::storage;
+use super::super::template::Template;
+use super::super::{collectives, training, transfer};
+use crate::language::design::GpuVendor;
+use crate::language::design::{Defaults, Manager, PodSecurity, VolumeId, WorkloadWord};
+use crate::plan::nodes::{SIDECAR_MILLICORES, resources};
+use crate::plan::simulate::startup;
+use crate::support::base::quantity::to_f64;
+
+/// What root needs to prepare a volume, open a low port, and run and stop a process as another
+/// user. The `baseline` standard allows all of them.
+const ENTRYPOINT_CAPABILITIES: [&str; 7] =
+    ["CHOWN", "DAC_OVERRIDE", "FOWNER", "KILL", "NET_BIND_SERVICE", "SETGID", "SETUID"];
+
+pub(super) fn hide_gpus() -> EnvVar {
+    env_var("NVIDIA_VISIBLE_DEVICES", "void")
+}
+
+impl Template<'_> {
+    pub(super) fn requests_gpu(&self) -> bool {
+        self.workload.gpus > 0 || self.workload.slice.is_some()
+    }
+
+    /// Builds the workload's main container with the given name.
+    pub fn container(&self, name: &str) -> Container {
+        let w = self.workload;
+        Container {
+            name: name.to_owned(),
+            image: Some(w.image.clone()),
+            command: non_empty(w.command.clone()),
+            args: non_empty(w.args.clone()),
+            env: non_empty(self.environment()),
+            env_from: non_empty(self.env_from()),
+            working_dir: self.workload.working_dir.clone().or(self
+                .workload
+                .files
+                .first()
+                .map(|_| super::data::PROJECT.into())),
+            ports: non_empty(self.container_ports()),
+            resources: Some(self.resources()),
+            startup_probe: self.startup_probe(),
+            readiness_probe: self.probe(5, None, 3),
+            liveness_probe: self.probe(10, Some(5), 6),
+            lifecycle: self.serves().then(lifecycle),
+            security_context: Some(self.security()),
+            volume_mounts: non_empty(self.mounts()),
+            ..Default::default()
+        }
+    }
+
+    fn security(&self) -> SecurityContext {
+        SecurityContext {
+            allow_privilege_escalation: Some(false),
+            // Open MPI refuses to run as root. 1000 is `mpiuser` in the images of the MPI Operator.
+            run_as_user: self.workload.user.or(self.uses_mpi().then_some(1000)),
+            run_as_non_root: self.workload.user.map(|user| user != 0),
+            capabilities: Some(self.capabilities()),
+            seccomp_profile: Some(SeccompProfile {
+                type_: "RuntimeDefault".into(),
+                localhost_profile: None,
+            }),
+            ..Default::default()
+        }
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        let mut add: std::collections::BTreeSet<_> =
+            self.workload.capabilities.iter().map(String::as_str).collect();
+        add.extend(self.uses_rdma().then_some("IPC_LOCK"));
+        // sshd has this file capability in the images of the MPI Operator, and cannot start without
+        // it.
+        add.extend(self.uses_mpi().then_some("NET_BIND_SERVICE"));
+        if self.may_drop_privileges() {
+            add.extend(ENTRYPOINT_CAPABILITIES);
+        }
+        Capabilities { drop: Some(strings(["ALL"])), add: non_empty(strings(add)) }
+    }
+
+    /// OpenShift assigns a user, and refuses these capabilities.
+    fn may_drop_privileges(&self) -> bool {
+        let design = self.input.design();
+        self.workload.word() == WorkloadWord::Service
+            && self.workload.user.is_none()
+            && design.lock.has(Defaults::ORDINARY_IMAGES)
+            && design.cluster.pod_security != PodSecurity::Restricted
+            && !design.cluster.distribution.is_platform()
+    }
+
+    fn uses_mpi(&self) -> bool {
+        self.shape.controller == crate::language::design::Controller::MpiJob
+    }
+
+    /// Whether the pool assigns exclusive CPUs to pods.
+    pub(super) fn pins_cpus(&self) -> bool {
+        self.pool.cpu_manager == Manager::Static
+    }
+
+    /// Sets a CPU limit only if the pool pins CPUs. Otherwise, the limit would only cause
+    /// throttling.
+    fn resources(&self) -> ResourceRequirements {
+        let requests = self.requests();
+        let mut limits = requests.clone();
+        limits.retain(|name, _| self.pins_cpus() || name != "cpu");
+        ResourceRequirements {
+            requests: Some(requests),
+            limits: Some(limits),
+            claims: non_empty(self.claims().of_container()),
+        }
+    }
+
+    /// The resource requests, except devices allocated through DRA claims.
+    fn requests(&self) -> BTreeMap<String, Quantity> {
+        let d = self.input.design();
+        let mut requested = self.shape.requests.clone();
+        requested.retain(|name, _| !resources::by_claim(d, self.pool, name));
+        let mut requests = quantities(&requested);
+        let millicores = self.millicores();
+        if millicores % 1000 > 0 {
+            requests.insert("cpu".into(), Quantity(format!("{millicores}m")));
+        }
+        requests
+    }
+
+    /// The CPU request of the main container.
+    pub(super) fn millicores(&self) -> i128 {
+        let sidecar = if self.sidecar().is_some() { SIDECAR_MILLICORES } else { 0 };
+        self.shape.requests["cpu"] * 1000 + self.shape.thousandths - sidecar
+    }
+
+    /// The environment variables that let the pods of a gang find each other.
+    pub(super) fn rendezvous(&self) -> Vec<EnvVar> {
+        self.workload
+            .training()
+            .map_or_else(Vec::new, |training| training::rendezvous(self, training.form))
+    }
+
+    fn container_ports(&self) -> Vec<ContainerPort> {
+        let declared = self.workload.ports().iter().map(|p| container_port(&p.name, int(p.number)));
+        let has_rendezvous = !self.rendezvous().is_empty();
+
+        // A PodMonitor selects only the ports that a pod declares.
+        let lacks_metrics = self.workload.ports().is_empty() && metrics::is_scraped(self.workload);
+        declared
+            .chain(lacks_metrics.then(|| container_port("metrics", int(metrics::SERVER_PORT))))
+            .chain(has_rendezvous.then(|| container_port("rendezvous", training::RENDEZVOUS_PORT)))
+            .collect()
+    }
+
+    fn environment(&self) -> Vec<EnvVar> {
+        let mut env = self.derived_env();
+        // Variables set in the design override derived variables.
+        let literal = self.workload.env.iter().map(|(name, value)| env_var(name, value));
+        for variable in self.referenced_env().into_iter().chain(literal) {
+            env.retain(|other| other.name != variable.name);
+            env.push(variable);
+        }
+        env
+    }
+
+    /// The environment variables that aic derives from other settings.
+    fn derived_env(&self) -> Vec<EnvVar> {
+        let mut env = self.rendezvous();
+        // CUDA images set this to `all`, which gives a pod every GPU of its node without a request.
+        if !self.requests_gpu()
+            && self.pool.gpu.is_some()
+            && self.input.design().gpu_vendor(self.pool) == GpuVendor::Nvidia
+        {
+            env.push(hide_gpus());
+        }
+        env.extend(self.parallelism_env());
+        env.extend(self.checkpoint_env());
+        env.extend(self.cufile_env());
+        if self.uses_rdma() {
+            env.extend(collectives::environment(self));
+            env.extend(self.topology_env());
+        }
+        env.extend(transfer::environment(self));
+        env.extend(self.picker_env());
+        env.extend(crate::generate::lower::proxy::pod_env(self.input.design(), self.declared));
+        env
+    }
+
+    /// The path of the cuFile configuration.
+    fn cufile_env(&self) -> Option<EnvVar> {
+        let file = format!("{}/cufile.json", storage::DIRECT_FOLDER);
+        self.uses_gds().then(|| env_var("CUFILE_ENV_PATH_JSON", file))
+    }
+
+    /// The degree of each type of parallelism.
+    fn parallelism_env(&self) -> Vec<EnvVar> {
+        let Some(p) = self.workload.parallel() else { return Vec::new() };
+        let degrees = [
+            ("TENSOR", p.tensor),
+            ("PIPELINE", p.pipeline),
+            ("DATA", p.data),
+            ("CONTEXT", p.context),
+            ("EXPERT", p.expert),
+        ];
+        degrees
+            .into_iter()
+            .filter(|(_, n)| *n > 1)
+            .map(|(name, n)| env_var(&format!("AIC_{name}_PARALLEL"), n.to_string()))
+            .collect()
+    }
+
+    /// The checkpoint directory, interval and retention count.
+    fn checkpoint_env(&self) -> Vec<EnvVar> {
+        let Some(c) = self.workload.checkpoint() else { return Vec::new() };
+        let seconds = to_f64(c.every.value).round().to_string();
+        let rest = [
+            env_var("AIC_CHECKPOINT_SECONDS", seconds),
+            env_var("AIC_CHECKPOINT_KEEP", c.keep.to_string()),
+        ];
+        self.checkpoint_folder(c.volume).into_iter().chain(rest).collect()
+    }
+
+    fn checkpoint_folder(&self, volume: VolumeId) -> Option<EnvVar> {
+        let mount = self.workload.mounts.iter().find(|mount| mount.volume == volume)?;
+        let is_shared = self.declared.replicas > 1
+            && self
+                .input
+                .design()
+                .lock
+                .has(crate::language::design::Defaults::SEPARATE_CHECKPOINTS);
+        let directory = if is_shared {
+            format!("{}/{}", mount.path.trim_end_matches('/'), self.workload.name)
+        } else {
+            mount.path.clone()
+        };
+        Some(env_var("AIC_CHECKPOINT_DIR", directory))
+    }
+
+    /// A health probe. `period` and `timeout` are in seconds.
+    fn probe(&self, period: i32, timeout: Option<i32>, failures: i32) -> Option<Probe> {
+        Some(Probe {
+            period_seconds: Some(period),
+            // The health check of SGLang takes longer than the default of one second.
+            timeout_seconds: timeout.or(self
+                .workload
+                .inference()
+                .and_then(|inference| inference.engine)
+                .map(|_| 5)),
+            failure_threshold: Some(failures),
+            ..self.health()?
+        })
+    }
+
+    fn startup_probe(&self) -> Option<Probe> {
+        let is_slow = self.pool.gpu.is_some()
+            || self.workload.startup.is_some()
+            || self.input.design().lock.has(Defaults::ORDINARY_IMAGES);
+        self.probe(10, None, is_slow.then(|| self.startup_checks())?)
+    }
+
+    /// An HTTP probe for the `health` path, or a TCP probe if no port sets `health`.
+    fn health(&self) -> Option<Probe> {
+        let ports = self.workload.ports();
+        let port = ports.iter().find(|p| p.health.is_some()).or(ports.first())?;
+        let target = IntOrString::String(port.name.clone());
+        Some(match port.health.clone() {
+            Some(path) => http_probe(path, target),
+            None => tcp_probe(target),
+        })
+    }
+
+    /// The failure threshold of the startup probe, which runs every ten seconds.
+    pub(in super::super) fn startup_checks(&self) -> i32 {
+        let c = self.input.compilation;
+        int(startup::seconds(&c.design, &c.topology, self.declared, self.shape.count)
+            .saturating_add(9)
+            / 10)
+    }
+}
+
+pub(super) fn container_port(name: &str, number: i32) -> ContainerPort {
+    ContainerPort { name: Some(name.to_owned()), container_port: number, ..Default::default() }
+}
+
+pub(super) fn http_probe(path: String, port: IntOrString) -> Probe {
+    let get = HTTPGetAction { path: Some(path), port, ..Default::default() };
+    Probe { http_get: Some(get), ..Default::default() }
+}
+
+fn tcp_probe(port: IntOrString) -> Probe {
+    let socket = TCPSocketAction { port, host: None };
+    Probe { tcp_socket: Some(socket), ..Default::default() }
+}
+
+/// A preStop delay that lets the pod leave the Service endpoints before the container stops.
+fn lifecycle() -> Lifecycle {
+    let sleep = LifecycleHandler { sleep: Some(SleepAction { seconds: 10 }), ..Default::default() };
+    Lifecycle { pre_stop: Some(sleep), ..Default::default() }
+}

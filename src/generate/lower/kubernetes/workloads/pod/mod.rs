@@ -1,0 +1,301 @@
+//! Builds the pod template that all workload controllers share.
+
+mod container;
+mod data;
+mod picked;
+mod reasons;
+mod topology_file;
+mod volumes;
+
+use k8s_openapi::api::core::v1::{
+    Affinity, Container, PodAffinity, PodAffinityTerm, PodSpec, PodTemplateSpec,
+    WeightedPodAffinityTerm,
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use num_traits::ToPrimitive as _;
+use serde_json::{Value, json};
+
+use super::super::super::kinds::{StringMap, affinity, labelled, non_empty, string_map, strings};
+use super::super::gpu::{Claims, claims, runtime};
+use super::super::rdma::{attached_ports, attachment, attachments, workload_address};
+use super::super::scheduling;
+use super::PART_OF;
+use super::template::Template;
+use crate::language::design::{Defaults, gpu_choice};
+use crate::language::design::{Ipam, Level, NetworkId, WorkloadId};
+use crate::plan::nodes::levels;
+use crate::plan::nodes::resources::RailPort;
+use crate::support::base::quantity::to_f64;
+use k8s_openapi::api::core::v1::LocalObjectReference;
+use k8s_openapi::api::core::v1::PodSecurityContext;
+
+impl Template<'_> {
+    /// The pod spec, with `container` as its main container.
+    pub fn pod(&self, class: &str, container: Container) -> PodSpec {
+        let scheduler = scheduling::scheduler(self.input.design(), self.workload);
+        PodSpec {
+            scheduler_name: scheduler.map(Into::into),
+            resource_claims: non_empty(self.claims().of_pod()),
+            priority_class_name: self.input.design().cluster.priority_class(class),
+            service_account_name: Some(
+                self.workload.service_account.as_ref().unwrap_or(&self.in_bundle.name).clone(),
+            ),
+            automount_service_account_token: Some(self.workload.service_account.is_some()),
+            enable_service_links: self
+                .input
+                .design()
+                .lock
+                .has(Defaults::NO_SERVICE_LINKS)
+                .then_some(false),
+            image_pull_secrets: non_empty(
+                self.workload
+                    .pull_secrets
+                    .iter()
+                    .map(|name| LocalObjectReference { name: name.clone() })
+                    .collect(),
+            ),
+            termination_grace_period_seconds: Some(self.grace_seconds()),
+            affinity: self.affinity(),
+            security_context: self.input.design().volume_group(self.workload).map(fs_group_context),
+            init_containers: non_empty(self.cache_init_containers(&container)),
+            containers: vec![container],
+            volumes: non_empty(self.volumes()),
+            ..self.pool_placement()
+        }
+    }
+
+    /// The pod spec for a job. The controller handles restarts instead of the kubelet.
+    pub fn job_pod(&self, class: &str, container: &str) -> PodSpec {
+        PodSpec {
+            restart_policy: Some("Never".into()),
+            ..self.pod(class, self.container(container))
+        }
+    }
+
+    /// Places the pod in its pool with the pool's RuntimeClass, or with a node selector and
+    /// tolerations if there is no RuntimeClass.
+    fn pool_placement(&self) -> PodSpec {
+        if let Some((class, _)) = runtime::class(self.input.design(), self.pool) {
+            // Kueue does not read the RuntimeClass when it chooses among a queue's pools.
+            let queue = self.workload.queue.map(|queue| &self.input.design().queues[queue]);
+            let has_choice = queue.is_some_and(|queue| queue.pools.len() > 1);
+            let node_selector = has_choice.then(|| self.input.selector(self.pool));
+            return PodSpec {
+                runtime_class_name: Some(class),
+                node_selector,
+                ..Default::default()
+            };
+        }
+        PodSpec {
+            node_selector: Some(self.input.selector(self.pool)),
+            tolerations: non_empty(self.input.tolerations(self.pool_id)),
+            ..Default::default()
+        }
+    }
+
+    /// The pod's DRA claims, for devices that no device plugin allocates.
+    pub fn claims(&self) -> Claims {
+        claims(self.input, self.in_bundle, self.pool)
+    }
+
+    fn affinity(&self) -> Option<Affinity> {
+        let d = self.input.design();
+        let node_affinity = gpu_choice::models(d, self.workload, self.pool).map(|models| {
+            let (key, names) = levels::model_selector(d, self.pool, &models);
+            affinity(&key, &Vec::from_iter(names.iter().map(String::as_str)))
+        });
+        let all =
+            Affinity { node_affinity, pod_affinity: self.gang_affinity(), pod_anti_affinity: None };
+        (all != Affinity::default()).then_some(all)
+    }
+
+    /// Pod affinity that keeps a gang together if no gang scheduler places it.
+    fn gang_affinity(&self) -> Option<PodAffinity> {
+        let placement = &self.workload.place;
+        let level =
+            placement.within.or(placement.prefer).filter(|_| self.is_gang_without_queue())?;
+        let term = self.affinity_term(level);
+        Some(if placement.within.is_some() { required(term) } else { preferred(term) })
+    }
+
+    fn is_gang_without_queue(&self) -> bool {
+        self.workload.nodes > 1 && !self.input.design().is_gang_scheduled(self.workload)
+    }
+
+    /// Keeps the pods of each replica or run in one topology domain.
+    fn affinity_term(&self, level: Level) -> PodAffinityTerm {
+        let design = self.input.design();
+        let is_one_of_many = self.workload.is_served()
+            || self.workload.is_template()
+            || self.workload.name != self.in_bundle.name
+            || design.lock.has(Defaults::SEPARATE_RUNS);
+        let gang = self.shape.controller.job_kind().gang_label.filter(|_| is_one_of_many);
+
+        PodAffinityTerm {
+            topology_key: levels::key(design, level),
+            label_selector: Some(labelled("app.kubernetes.io/name", &self.in_bundle.name)),
+            match_label_keys: gang.map(|label| strings([label])),
+            ..Default::default()
+        }
+    }
+
+    /// The time to write a checkpoint, rounded up to whole seconds.
+    fn checkpoint_seconds(&self) -> Option<i64> {
+        let d = self.input.design();
+        let checkpoint = self.workload.checkpoint()?;
+        let path = self.input.compilation.topology.intact(d).checkpoint_path(self.workload)?;
+        let time = checkpoint.size.value / path.write()?.rate;
+        time.ceil().to_integer().to_i64()
+    }
+
+    /// The termination grace period. Defaults to the checkpoint write time, with a minimum of 30 s.
+    fn grace_seconds(&self) -> i64 {
+        match &self.workload.grace {
+            Some(grace) => to_f64(grace.value).ceil() as i64,
+            None => self.checkpoint_seconds().unwrap_or(0).max(30),
+        }
+    }
+
+    /// Wraps a pod spec in a template with labels, topology annotations and network annotations.
+    pub fn with_metadata(&self, component: Option<&str>, mut pod: PodSpec) -> PodTemplateSpec {
+        let (queue, topology) = scheduling::pod_metadata(self.input, self.workload, self.shape);
+        let mut labels = merged(self.labels(component), queue);
+        // Only the leader of a group serves requests.
+        if component != Some("worker") {
+            labels.extend(self.picker_labels());
+            if let Some(sidecar) = self.sidecar() {
+                pod.init_containers.get_or_insert_default().push(sidecar);
+            }
+        }
+        let metadata = ObjectMeta {
+            labels: Some(merged(self.workload.labels.clone(), labels)),
+            annotations: Some(merged(
+                self.workload.annotations.clone(),
+                merged(self.annotations(), topology),
+            )),
+            ..Default::default()
+        };
+        PodTemplateSpec { metadata: Some(metadata), spec: Some(pod) }
+    }
+
+    fn labels(&self, component: Option<&str>) -> StringMap {
+        let mut labels = string_map([
+            ("app.kubernetes.io/name", self.in_bundle.name.as_str()),
+            ("app.kubernetes.io/managed-by", "aic"),
+        ]);
+        labels.extend(component.map(|c| ("app.kubernetes.io/component".to_owned(), c.to_owned())));
+        if !self.declared.roles().is_empty() {
+            labels.insert(PART_OF.into(), self.declared.name.clone());
+        }
+        labels
+    }
+
+    fn annotations(&self) -> StringMap {
+        let domain = &self.input.design().cluster.label_domain;
+        let mut annotations = string_map([(format!("{domain}/source"), &*self.workload.at.source)]);
+        if self.on_gke() {
+            annotations.extend(self.gke_annotations());
+        }
+        annotations.extend(
+            self.networks().map(|networks| ("k8s.v1.cni.cncf.io/networks".to_owned(), networks)),
+        );
+        annotations
+    }
+
+    fn gke_annotations(&self) -> StringMap {
+        string_map([
+            ("networking.gke.io/default-interface", "eth0".to_owned()),
+            ("networking.gke.io/interfaces", format!("{:#}\n", self.gke_interfaces())),
+        ])
+    }
+
+    /// The pod's interfaces on GKE: the default interface, then one per rail.
+    fn gke_interfaces(&self) -> Value {
+        let rails = (0..self.ports().len()).map(|rail| {
+            json!({
+                "interfaceName": format!("eth{}", rail + 2), "network": format!("rdma-{rail}")
+            })
+        });
+        std::iter::once(json!({ "interfaceName": "eth0", "network": "default" }))
+            .chain(rails)
+            .collect()
+    }
+
+    /// The Multus networks annotation, in rail order. If any network uses static IPAM, the
+    /// annotation uses the JSON form, which includes the pod's IP addresses.
+    fn networks(&self) -> Option<String> {
+        if self.workload.interface.is_some() {
+            return Some(format!("{}/{}", self.workload.namespace, self.in_bundle.name));
+        }
+        let ports = non_empty(self.attached_ports())?;
+        let has_static_ips = ports.iter().any(|port| self.static_network(port).is_some());
+        if has_static_ips {
+            self.with_addresses(&ports)
+        } else {
+            Some(attachments(self.input.compilation, self.pool, &ports))
+        }
+    }
+
+    fn attached_ports(&self) -> Vec<RailPort> {
+        if self.workload.rdma {
+            attached_ports(self.input.compilation, self.pool)
+        } else {
+            Vec::new()
+        }
+    }
+
+    fn with_addresses(&self, ports: &[RailPort]) -> Option<String> {
+        let workloads = &self.input.design().workloads;
+        let id = workloads.position(|w| std::ptr::eq(w, self.declared))?;
+        let entries = ports.iter().map(|port| self.with_address(id, port));
+        Some(Value::from_iter(entries).to_string())
+    }
+
+    /// The network of a port, if it uses static IPAM.
+    fn static_network(&self, port: &RailPort) -> Option<NetworkId> {
+        let d = self.input.design();
+        port.network(d).filter(|network| d.networks[*network].ipam == Ipam::Static)
+    }
+
+    /// The Multus entry for a port, with the pod's static IP address if it has one.
+    fn with_address(&self, workload: WorkloadId, port: &RailPort) -> Value {
+        let d = self.input.design();
+        let [namespace, name] = attachment(self.input.compilation, self.pool, port);
+        let mut entry = json!({ "namespace": namespace, "name": name });
+        if let Some(network) = self.static_network(port)
+            && let Some(address) = workload_address(self.input.compilation, workload, network)
+        {
+            let range = &d.networks[network].cidr;
+            entry["ips"] = json!([format!("{address}/{}", range.prefix_len())]);
+        }
+        entry
+    }
+}
+
+fn required(term: PodAffinityTerm) -> PodAffinity {
+    PodAffinity {
+        required_during_scheduling_ignored_during_execution: Some(vec![term]),
+        ..Default::default()
+    }
+}
+
+fn preferred(term: PodAffinityTerm) -> PodAffinity {
+    let term = WeightedPodAffinityTerm { weight: 100, pod_affinity_term: term };
+    PodAffinity {
+        preferred_during_scheduling_ignored_during_execution: Some(vec![term]),
+        ..Default::default()
+    }
+}
+
+fn merged(mut base: StringMap, more: StringMap) -> StringMap {
+    base.extend(more);
+    base
+}
+
+fn fs_group_context(group: i64) -> PodSecurityContext {
+    PodSecurityContext {
+        fs_group: Some(group),
+        fs_group_change_policy: Some("OnRootMismatch".into()),
+        ..Default::default()
+    }
+}

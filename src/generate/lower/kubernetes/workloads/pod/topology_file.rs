@@ -1,0 +1,57 @@
+//! Gives NCCL the PCIe switches that Azure's virtual machines hide.
+
+use k8s_openapi::api::core::v1::{ConfigMap, ConfigMapVolumeSource, EnvVar, Volume};
+
+use super::Template;
+use crate::generate::lower::kinds::{env_var, string_map};
+use crate::generate::lower::network::nccl::{Addresses, with_addresses};
+use crate::language::design::{Defaults, Distribution};
+use crate::plan::objects::object::Document;
+use crate::support::versions::clouds::azure_pci_domains;
+
+pub(super) const DIRECTORY: &str = "/etc/nccl-topology";
+
+impl Template<'_> {
+    fn topology_file(&self) -> Option<String> {
+        let design = self.input.design();
+        let is_wanted = design.cluster.distribution == Distribution::Aks
+            && design.lock.has(Defaults::AZURE_TOPOLOGY)
+            && self.uses_rdma()
+            && !self.sets_env("NCCL_TOPO_FILE");
+        let system = &design.hosts[*self.pool.hosts.first().filter(|_| is_wanted)?].system;
+
+        let graph = self.input.compilation.topology.graph(system)?;
+        let [gpus, nics] =
+            azure_pci_domains(system.instance_type.as_ref().filter(|_| !system.links.is_empty())?)?;
+        let rails = self.ports().into_iter().map(|rail| rail.port.device);
+
+        let devices = graph.gpus().iter().copied().zip(gpus).chain(rails.zip(nics));
+        let addresses =
+            Addresses::from_iter(devices.map(|(id, domain)| (id, format!("{domain:04x}:00:00.0"))));
+        Some(with_addresses(system, graph, &addresses))
+    }
+
+    fn topology_name(&self) -> String {
+        format!("{}-nccl-topology", self.workload.name)
+    }
+
+    pub(super) fn topology_env(&self) -> Option<EnvVar> {
+        self.topology_file().map(|_| env_var("NCCL_TOPO_FILE", format!("{DIRECTORY}/topo.xml")))
+    }
+
+    pub(super) fn topology_volume(&self) -> Option<Volume> {
+        self.topology_file()?;
+        let source = ConfigMapVolumeSource { name: self.topology_name(), ..Default::default() };
+        Some(Volume { config_map: Some(source), ..Default::default() })
+    }
+
+    pub fn topology_config_map(&self) -> Option<Document> {
+        let data = Some(string_map([("topo.xml", self.topology_file()?)]));
+        Some(self.input.maker.namespaced(
+            (&self.workload.at, "rdma"),
+            &self.workload.namespace,
+            &self.topology_name(),
+            ConfigMap { data, ..Default::default() },
+        ))
+    }
+}

@@ -1,0 +1,229 @@
+//! Builds a workload's volume mounts, volumes and PVC templates, and the init containers that fill
+//! a cache from another volume before the workload starts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use k8s_openapi::api::core::v1::{
+    ConfigMapVolumeSource, Container, EmptyDirVolumeSource, EphemeralVolumeSource,
+    PersistentVolumeClaim, PersistentVolumeClaimTemplate, PersistentVolumeClaimVolumeSource,
+    ResourceRequirements, Volume, VolumeMount,
+};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+
+use super::super::super::super::kinds::strings;
+use super::super::super::pods::{host_path_volume, mount};
+use super::super::super::rdma::gke;
+use super::super::super::storage;
+use super::super::template::Template;
+use crate::language::design::drivers::NewVolume;
+use crate::language::design::{self, Access, Controller, Defaults, Design, Mount};
+use crate::plan::nodes::resources::format_bytes;
+use crate::support::base::compact::IntoMap as _;
+
+impl Template<'_> {
+    fn hugepages(&self) -> Option<&str> {
+        self.shape.requests.keys().find_map(|n| n.strip_prefix("hugepages-"))
+    }
+
+    pub(super) fn mounts(&self) -> Vec<VolumeMount> {
+        let declared = self.workload.mounts.iter().map(|entry| self.volume_mount(entry));
+        declared.chain(self.extra_mounts()).chain(self.data_volumes().1).collect()
+    }
+
+    fn volume_mount(&self, entry: &Mount) -> VolumeMount {
+        let (design, claimed) = (self.input.design(), self.claimed(entry));
+        let volume = &design.volumes[entry.volume];
+        let is_restricted =
+            volume.access == Access::ReadOnlyMany && claimed.access != volume.access;
+        VolumeMount {
+            read_only: (entry.read_only || is_restricted).then_some(true),
+            sub_path: storage::directory(design, volume).map(str::to_owned),
+            ..mount(&claimed.name, &entry.path)
+        }
+    }
+
+    /// The volume whose PVC provides a mount. The kubelet mounts a volume handle only once per pod,
+    /// so volumes with the same handle use one PVC, which is writable if possible.
+    fn claimed(&self, entry: &Mount) -> &design::Volume {
+        let design = self.input.design();
+        let own = &design.volumes[entry.volume];
+        let Some(handle) = design.shared_handle(own) else { return own };
+        let mounted = self.workload.mounts.iter().map(|other| &design.volumes[other.volume]);
+        let alike = mounted.filter(|other| design.shared_handle(other) == Some(handle));
+        alike.min_by_key(|other| other.access == Access::ReadOnlyMany).unwrap_or(own)
+    }
+
+    /// The mounts for `extra_volumes`.
+    fn extra_mounts(&self) -> impl Iterator<Item = VolumeMount> {
+        let mounts = [
+            self.hugepages().map(|_| mount("hugepages", "/dev/hugepages")),
+            self.workload.shm.map(|_| mount("shm", "/dev/shm")),
+            self.uses_gds().then(|| mount(storage::DIRECT_CONFIGURATION, storage::DIRECT_FOLDER)),
+            self.on_gke().then(gib_mount),
+        ];
+        mounts.into_iter().flatten()
+    }
+
+    /// The mounted volumes that are local to each pod if `per_host` is true, or else the shared
+    /// volumes.
+    fn declared_volumes(&self, per_host: bool) -> impl Iterator<Item = &design::Volume> {
+        let mut seen = BTreeSet::new();
+        let mounted = self.workload.mounts.iter().map(|entry| self.claimed(entry));
+        mounted.filter(move |volume| volume.per_host == per_host && seen.insert(&volume.name))
+    }
+
+    /// The `volumeClaimTemplates` for a StatefulSet.
+    pub fn claim_templates(&self) -> Vec<PersistentVolumeClaim> {
+        let claim = |volume: &design::Volume| PersistentVolumeClaim {
+            metadata: ObjectMeta { name: Some(volume.name.clone()), ..Default::default() },
+            spec: Some(storage::claim(self.input.design(), volume)),
+            ..Default::default()
+        };
+        self.declared_volumes(true).map(claim).collect()
+    }
+
+    pub(super) fn volumes(&self) -> Vec<Volume> {
+        let shared =
+            self.declared_volumes(false).map(|volume| pvc_volume(volume, self.keeps_group(volume)));
+        shared
+            .chain(self.ephemeral_volumes())
+            .chain(self.extra_volumes())
+            .chain(self.data_volumes().0)
+            .collect()
+    }
+
+    /// Whether the pod's `fsGroup` must skip a volume that it only reads. The kubelet skips a
+    /// read-only PVC, but not a read-only mount.
+    fn keeps_group(&self, volume: &design::Volume) -> bool {
+        let design = self.input.design();
+        if !design.lock.has(Defaults::DEFAULT_FS_GROUP)
+            || design.volume_group(self.workload).is_none()
+        {
+            return false;
+        }
+
+        // A new disk cannot be formatted if it is attached read-only.
+        let is_foreign = matches!(design.new_volume(volume), NewVolume::Foreign { .. });
+        if volume.access.is_single_node() && !is_foreign {
+            return false;
+        }
+
+        let mut mounts = self.workload.mounts.iter();
+        !mounts.any(|mount| self.claimed(mount).name == volume.name && design.is_writable(mount))
+    }
+
+    /// Per-host volumes are ephemeral except in a StatefulSet. A finished pod's local data is not
+    /// reused, and a group that loses a node must be able to start on another.
+    fn ephemeral_volumes(&self) -> impl Iterator<Item = Volume> {
+        let is_stateful = self.shape.controller == Controller::StatefulSet;
+        let volumes = self.declared_volumes(true).filter(move |_| !is_stateful);
+        volumes.map(move |volume| {
+            let class =
+                storage::scratch_class(self.input, volume).filter(|_| !self.workload.is_served());
+            ephemeral(self.input.design(), volume, class)
+        })
+    }
+
+    /// The volumes that aic adds for huge pages, shared memory, cuFile and the GKE NCCL plugin.
+    fn extra_volumes(&self) -> impl Iterator<Item = Volume> {
+        let volumes = [
+            self.hugepages().map(|size| memory("hugepages", format!("HugePages-{size}"), None)),
+            self.workload.shm.map(|size| shared_memory(size.whole())),
+            self.uses_gds().then(cufile_volume),
+            self.on_gke().then(|| host_path_volume("gib", gke::PLUGIN_HOST_PATH, None)),
+        ];
+        volumes.into_iter().flatten()
+    }
+
+    /// Init containers that copy new files into each cache volume.
+    pub(super) fn cache_init_containers(&self, container: &Container) -> Vec<Container> {
+        let volumes = &self.input.design().volumes;
+        let filled = |entry: &Mount| {
+            let cache = &volumes[entry.volume];
+            let source =
+                self.workload.mounts.iter().find(|m| Some(m.volume) == cache.filled_from)?;
+            let mounts = [source, entry].map(|entry| self.volume_mount(entry));
+            Some(cache_init_container(container, &cache.name, mounts))
+        };
+        self.workload.mounts.iter().filter_map(filled).collect()
+    }
+}
+
+/// A pod volume that refers to the PVC of the same name.
+fn pvc_volume(volume: &design::Volume, read_only: bool) -> Volume {
+    let name = volume.name.clone();
+    let claim = PersistentVolumeClaimVolumeSource {
+        claim_name: name.clone(),
+        read_only: read_only.then_some(true),
+    };
+    Volume { name, persistent_volume_claim: Some(claim), ..Default::default() }
+}
+
+/// A generic ephemeral volume, which is deleted with its pod.
+fn ephemeral(design: &Design, volume: &design::Volume, class: Option<String>) -> Volume {
+    let mut spec = storage::claim(design, volume);
+    spec.storage_class_name = class.or(spec.storage_class_name);
+
+    let template = PersistentVolumeClaimTemplate { spec, metadata: None };
+    Volume {
+        name: volume.name.clone(),
+        ephemeral: Some(EphemeralVolumeSource { volume_claim_template: Some(template) }),
+        ..Default::default()
+    }
+}
+
+fn memory(name: &str, medium: String, size_limit: Option<Quantity>) -> Volume {
+    let source = EmptyDirVolumeSource { medium: Some(medium), size_limit };
+    Volume { name: name.to_owned(), empty_dir: Some(source), ..Default::default() }
+}
+
+fn shared_memory(bytes: i128) -> Volume {
+    memory("shm", "Memory".into(), Some(Quantity(format_bytes(bytes))))
+}
+
+/// Mounts Google's NCCL plugin from the host.
+fn gib_mount() -> VolumeMount {
+    VolumeMount { read_only: Some(true), ..mount("gib", gke::PLUGIN_MOUNT_PATH) }
+}
+
+/// The ConfigMap volume that contains `cufile.json`.
+fn cufile_volume() -> Volume {
+    let name = storage::DIRECT_CONFIGURATION;
+    Volume {
+        name: name.into(),
+        config_map: Some(ConfigMapVolumeSource { name: name.into(), ..Default::default() }),
+        ..Default::default()
+    }
+}
+
+/// Copies new files to the cache. Uses the main container's resources to preserve the QoS class.
+fn cache_init_container(
+    container: &Container,
+    name: &str,
+    [source, cache]: [VolumeMount; 2],
+) -> Container {
+    let copy = format!("cp -ru {}/. {}/", source.mount_path, cache.mount_path);
+    Container {
+        name: format!("fill-{name}"),
+        image: container.image.clone(),
+        command: Some(strings(["sh", "-c", &copy])),
+        resources: container.resources.as_ref().map(without_devices),
+        security_context: container.security_context.clone(),
+        volume_mounts: Some(vec![source, VolumeMount { read_only: None, ..cache }]),
+        ..Default::default()
+    }
+}
+
+fn without_devices(resources: &ResourceRequirements) -> ResourceRequirements {
+    ResourceRequirements {
+        requests: resources.requests.as_ref().map(standard_resources),
+        limits: resources.limits.as_ref().map(standard_resources),
+        claims: None,
+    }
+}
+
+fn standard_resources(amounts: &BTreeMap<String, Quantity>) -> BTreeMap<String, Quantity> {
+    let names = ["cpu", "memory", "ephemeral-storage"].into_iter();
+    names.filter_map(|name| Some((name.to_owned(), amounts.get(name)?.clone()))).into_map()
+}

@@ -1,0 +1,381 @@
+//! Generates controllers and Services for long-running inference and service workloads.
+
+use k8s_openapi::api::apps::v1::{
+    Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment, StatefulSet,
+    StatefulSetSpec,
+};
+use k8s_openapi::api::core::v1::{
+    Container, PodTemplateSpec, Service, ServicePort, ServiceSpec, TopologySpreadConstraint,
+};
+use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+
+use super::super::super::kinds::leader_worker_set::{
+    LeaderWorkerSet, LeaderWorkerSetSpec, LeaderWorkerTemplate, NetworkConfig, RollingUpdate,
+    RolloutStrategy,
+};
+use super::super::super::kinds::{StringMap, int, labelled, non_empty, string_map, strings};
+use super::super::super::object::Document;
+use super::Input;
+use super::template::Template;
+use crate::language::design::Protocol;
+use crate::language::design::{Autoscale, Defaults, Level, ServedPort, Workload};
+use crate::plan::nodes::levels;
+
+const NAME: &str = "app.kubernetes.io/name";
+
+/// The replica count, or `None` if an autoscaler sets it.
+fn replicas(w: &Workload) -> Option<i64> {
+    w.autoscale().is_empty().then_some(w.replicas)
+}
+
+/// The number of replicas that a server has at its autoscaler's `limit`.
+fn replicas_at(input: &Input, w: &Workload, limit: fn(&Autoscale) -> i64) -> i64 {
+    if !input.design().lock.has(Defaults::SPREAD_AUTOSCALED) {
+        return w.replicas;
+    }
+    w.autoscale().iter().map(limit).fold(w.replicas, i64::max)
+}
+
+fn fewest_replicas(input: &Input, w: &Workload) -> i64 {
+    replicas_at(input, w, |scale| scale.min)
+}
+
+fn most_replicas(template: &Template) -> i64 {
+    replicas_at(template.input, template.workload, |scale| scale.max)
+}
+
+fn max_unavailable(w: &Workload) -> i64 {
+    w.served().map_or(1, |served| served.max_unavailable)
+}
+
+/// The pod template for single-node replicas, with topology spread constraints.
+fn pods(template: &Template) -> PodTemplateSpec {
+    let mut pod = template.pod("service", template.container(&template.workload.name));
+    pod.topology_spread_constraints = spread(template);
+    template.with_metadata(None, pod)
+}
+
+/// Builds the Deployment for a serving workload.
+pub fn deployment(template: &Template) -> Document {
+    let w = template.workload;
+    let nodes = &template.input.compilation.nodes;
+    let design = template.input.design();
+    let counts_quotas =
+        design.lock.has(Defaults::SURGE_RESPECTS_QUOTAS) || design.cluster.login.is_some();
+    let taken =
+        if counts_quotas { nodes.unused_quota(design, template.pool_id, w.queue) } else { 0 };
+    let full = !nodes.has_room_beside(template.shape, taken)
+        || w.queue.is_some_and(|queue| !nodes.has_quota(queue, template.pool_id, template.shape));
+    let spec = Some(deployment_spec(template, full));
+    let object = template.input.workload_object(w, Deployment { spec, ..Default::default() });
+    template.explain(explain_deployment(object, w, full), "/spec/template")
+}
+
+fn deployment_spec(template: &Template, full: bool) -> DeploymentSpec {
+    let w = template.workload;
+    DeploymentSpec {
+        replicas: replicas(w).map(int),
+        progress_deadline_seconds: Some(
+            template.startup_checks().saturating_mul(10).saturating_add(600).max(1200),
+        ),
+        strategy: Some(strategy(template, full)),
+        selector: labelled(NAME, &w.name),
+        template: pods(template),
+        ..Default::default()
+    }
+}
+
+fn strategy(template: &Template, full: bool) -> DeploymentStrategy {
+    // Two pods cannot share a static IP address or a ReadWriteOnce volume.
+    let mut volumes =
+        template.workload.mounts.iter().map(|mount| &template.input.design().volumes[mount.volume]);
+    if template.workload.interface.is_some()
+        || volumes.any(|volume| volume.access == crate::language::design::Access::ReadWriteOnce)
+    {
+        return DeploymentStrategy { type_: Some("Recreate".into()), rolling_update: None };
+    }
+    let rolling_update = Some(rolling_update(template, full));
+    DeploymentStrategy { rolling_update, ..Default::default() }
+}
+
+/// Surges by one pod if there is spare capacity. Otherwise, an old pod must release its GPUs first.
+fn rolling_update(template: &Template, full: bool) -> RollingUpdateDeployment {
+    let unavailable = rollout_unavailable(template);
+    let (surge, unavailable) = if full { (0, unavailable.max(1)) } else { (1, unavailable) };
+    RollingUpdateDeployment {
+        max_surge: Some(IntOrString::Int(surge)),
+        max_unavailable: Some(IntOrString::Int(int(unavailable))),
+    }
+}
+
+/// The number of replicas that can be unavailable during a rollout.
+fn rollout_unavailable(template: &Template) -> i64 {
+    let w = template.workload;
+    let has_several = fewest_replicas(template.input, w) > 1;
+    if has_several && template.pool.gpu.is_some() { max_unavailable(w) } else { 0 }
+}
+
+fn explain_deployment(deployment: Document, w: &Workload, full: bool) -> Document {
+    let mut document =
+        deployment.label(NAME, &w.name).from("/spec/replicas", w.at.set("replicas")).because(
+            "/spec/progressDeadlineSeconds",
+            "Allows time to pull an image of tens of gigabytes and to load the model.",
+        );
+    if full {
+        document = document.because_if_set(
+            "/spec/strategy/rollingUpdate/maxSurge",
+            "The nodes or the queue are full, so an old pod must stop before a new pod can \
+            start.",
+        );
+    }
+    document.because_if_set(
+        "/spec/template/spec/topologySpreadConstraints",
+        "Spreads each revision's replicas: one per node if there are enough nodes, and across \
+        racks if possible.",
+    )
+}
+
+/// Builds the StatefulSet for a workload with per-host volumes. Each pod keeps its volume and stays
+/// on the volume's node.
+pub fn stateful_set(template: &Template) -> Document {
+    let w = template.workload;
+    let object = StatefulSet { spec: Some(set_spec(template)), ..Default::default() };
+    let set = template.input.workload_object(w, object);
+    let set = set.label(NAME, &w.name).from("/spec/replicas", w.at.set("replicas"));
+    template.explain(explain_set(set), "/spec/template")
+}
+
+fn set_spec(template: &Template) -> StatefulSetSpec {
+    let w = template.workload;
+    StatefulSetSpec {
+        replicas: replicas(w).map(int),
+        service_name: (!w.ports().is_empty()).then(|| w.name.clone()),
+        pod_management_policy: Some("Parallel".into()),
+        selector: labelled(NAME, &w.name),
+        template: pods(template),
+        volume_claim_templates: non_empty(template.claim_templates()),
+        ..Default::default()
+    }
+}
+
+fn explain_set(set: Document) -> Document {
+    set.because(
+        "/spec/volumeClaimTemplates",
+        "Each pod gets a volume on local disks. A restarted pod runs on the same node and keeps \
+        its data.",
+    )
+    .because("/spec/podManagementPolicy", "Replicas start and stop without waiting for each other.")
+}
+
+/// The label for a pod's index in its LeaderWorkerSet group. The leader has index 0.
+const WORKER_INDEX: &str = "leaderworkerset.sigs.k8s.io/worker-index";
+
+/// Builds the LeaderWorkerSet for multi-node replicas. The controller passes the leader address,
+/// pod index and group size to each pod in `LWS_…` variables.
+pub fn leader_worker_set(template: &Template) -> Document {
+    let w = template.workload;
+    let spec = LeaderWorkerSetSpec {
+        replicas: replicas(w),
+        rollout_strategy: rollout(w),
+        startup_policy: "LeaderCreated",
+        network_config: NetworkConfig { subdomain_policy: "Shared" },
+        leader_worker_template: group(template),
+    };
+    let groups = template
+        .input
+        .workload_object(w, LeaderWorkerSet { spec, ..Default::default() })
+        .label(NAME, &w.name)
+        .from("/spec/replicas", w.at.set("replicas"))
+        .from("/spec/leaderWorkerTemplate/size", w.at.set("nodes"));
+    template.explain(explain_groups(groups), "/spec/leaderWorkerTemplate/leaderTemplate")
+}
+
+fn explain_groups(groups: Document) -> Document {
+    groups
+        .because(
+            "/spec/rolloutStrategy/rollingUpdateConfiguration/maxSurge",
+            "An old group must release its GPUs before a new group can start.",
+        )
+        .because(
+            "/spec/leaderWorkerTemplate/restartPolicy",
+            "The model spans all pods in a group, so the whole group restarts if one pod fails.",
+        )
+        .because(
+            "/spec/leaderWorkerTemplate/workerTemplate",
+            "Workers have no ports or probes, because only the leader serves requests.",
+        )
+}
+
+fn rollout(w: &Workload) -> RolloutStrategy {
+    RolloutStrategy {
+        r#type: "RollingUpdate",
+        rolling_update_configuration: RollingUpdate {
+            max_unavailable: Some(IntOrString::Int(int(max_unavailable(w).max(1)))),
+            max_surge: Some(IntOrString::Int(0)),
+        },
+    }
+}
+
+/// The pods of one replica.
+fn group(template: &Template) -> LeaderWorkerTemplate {
+    let w = template.workload;
+    let mut leader = template.pod("service", template.container("leader"));
+    // Spreading the leaders spreads the groups, because workers follow their leader.
+    leader.topology_spread_constraints = w.place.spread.and_then(|_| spread(template));
+    let mut container = without_serving(template.container("worker"));
+    if w.at.set("command").is_none()
+        && w.inference().is_some_and(|inference| {
+            inference.engine == Some(crate::language::design::Engine::Vllm)
+        })
+    {
+        container.args.get_or_insert_default().push("--headless".into());
+    }
+    let worker = template.pod("service", container);
+    LeaderWorkerTemplate {
+        size: w.nodes,
+        restart_policy: "RecreateGroupOnPodRestart",
+        leader_template: template.with_metadata(Some("leader"), leader),
+        worker_template: template.with_metadata(Some("worker"), worker),
+    }
+}
+
+/// Removes ports and probes from a worker. Only the leader serves, so worker probes would fail.
+fn without_serving(container: Container) -> Container {
+    Container {
+        ports: None,
+        startup_probe: None,
+        readiness_probe: None,
+        liveness_probe: None,
+        lifecycle: None,
+        ..container
+    }
+}
+
+/// Spreads replicas, with one per node if there are enough nodes.
+fn spread(template: &Template) -> Option<Vec<TopologySpreadConstraint>> {
+    let w = template.workload;
+    // Spreading would conflict with a gang scheduler, which places pods close together.
+    if most_replicas(template) < 2 || template.input.design().is_gang_scheduled(w) {
+        return None;
+    }
+    let on_hosts = has_enough_hosts(template) || w.place.spread == Some(Level::Host);
+    let hosts = spread_constraint(template, "kubernetes.io/hostname".into(), on_hosts);
+    let wider = wider_spread(template).map(|(level, strictly)| {
+        spread_constraint(template, levels::key(template.input.design(), level), strictly)
+    });
+    Some(std::iter::once(hosts).chain(wider).collect())
+}
+
+fn has_enough_hosts(template: &Template) -> bool {
+    most_replicas(template) as usize <= template.shape.candidates.len()
+}
+
+/// The level above the node to spread across, and whether spreading is required. A level set in the
+/// design is required. The default is best-effort spreading across racks.
+fn wider_spread(template: &Template) -> Option<(Level, bool)> {
+    if let Some(level) = template.workload.place.spread {
+        return (level != Level::Host).then_some((level, true));
+    }
+    let levels = &template.input.compilation.nodes.levels[template.pool_id];
+    levels.iter().any(|(level, _)| *level == Level::Rack).then_some((Level::Rack, false))
+}
+
+fn spread_constraint(template: &Template, key: String, strictly: bool) -> TopologySpreadConstraint {
+    let replicas = LabelSelector {
+        match_labels: Some(serving_labels(template.workload)),
+        ..Default::default()
+    };
+    TopologySpreadConstraint {
+        topology_key: key,
+        max_skew: 1,
+        when_unsatisfiable: if strictly { "DoNotSchedule" } else { "ScheduleAnyway" }.into(),
+        node_taints_policy: Some("Honor".into()),
+        match_label_keys: Some(strings([template
+            .shape
+            .controller
+            .job_kind()
+            .revision_label
+            .unwrap_or("pod-template-hash")])),
+        label_selector: Some(replicas),
+        ..Default::default()
+    }
+}
+
+/// The Service for the declared ports, or a headless Service for a role without ports.
+pub fn service(template: &Template) -> Option<Document> {
+    let w = template.workload;
+    let Some(first) = w.ports().first() else {
+        // The LeaderWorkerSet controller creates a headless Service with this name.
+        return (!template.declared.roles().is_empty() && w.nodes == 1).then(|| headless(template));
+    };
+    let field = format!("port.{}", first.name);
+    let origin = (&w.at, field.as_str());
+    let object = Service { spec: Some(service_spec(w)), ..Default::default() };
+    let service = template.input.maker.namespaced(origin, &w.namespace, &w.service_name(), object);
+    Some(service.label(NAME, &w.name))
+}
+
+fn service_spec(w: &Workload) -> ServiceSpec {
+    ServiceSpec {
+        selector: Some(serving_labels(w)),
+        ports: Some(w.ports().iter().map(service_port).collect()),
+        ..Default::default()
+    }
+}
+
+/// The labels of the pods that serve requests. In a multi-node group, they match only the leader.
+fn serving_labels(w: &Workload) -> StringMap {
+    let mut labels = string_map([(NAME, &w.name)]);
+    if w.nodes > 1 {
+        labels.insert(WORKER_INDEX.into(), "0".into());
+    }
+    labels
+}
+
+fn service_port(port: &ServedPort) -> ServicePort {
+    ServicePort {
+        name: Some(port.name.clone()),
+        port: int(port.number),
+        app_protocol: (port.protocol == Protocol::Grpc).then(|| "kubernetes.io/h2c".into()),
+        target_port: Some(IntOrString::String(port.name.clone())),
+        ..Default::default()
+    }
+}
+
+fn headless(template: &Template) -> Document {
+    let w = template.workload;
+    let spec = ServiceSpec {
+        cluster_ip: Some("None".into()),
+        selector: Some(string_map([(NAME, &w.name)])),
+        ..Default::default()
+    };
+    template
+        .input
+        .workload_object(w, Service { spec: Some(spec), ..Default::default() })
+        .label(NAME, &w.name)
+        .because(
+            "/spec/clusterIP",
+            "The other roles use this headless Service to discover these pods.",
+        )
+}
+
+/// Limits how many replicas a drain can evict at a time. A single replica gets no
+/// PodDisruptionBudget, because it would only block drains.
+pub fn disruption_budget(input: &Input, w: &Workload) -> Option<Document> {
+    if fewest_replicas(input, w) < 2 {
+        return None;
+    }
+    let spec = PodDisruptionBudgetSpec {
+        max_unavailable: Some(IntOrString::Int(int(max_unavailable(w)))),
+        unhealthy_pod_eviction_policy: Some("AlwaysAllow".into()),
+        selector: Some(labelled(NAME, &w.name)),
+        ..Default::default()
+    };
+    let budget = PodDisruptionBudget { spec: Some(spec), ..Default::default() };
+    Some(input.workload_object(w, budget).because(
+        "/spec/unhealthyPodEvictionPolicy",
+        "Prevents a replica that is not ready from blocking a drain.",
+    ))
+}

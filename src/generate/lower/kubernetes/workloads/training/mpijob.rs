@@ -1,0 +1,127 @@
+//! Generates an MPIJob. The launcher also acts as a worker, and starts ranks on the other pods over
+//! SSH. Source: kubeflow/mpi-operator v0.8.0, README and examples/v2beta1.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::core::v1::{Container, EnvVar};
+
+use super::super::super::super::kinds::kubeflow::{MPIJob, MpiJobSpec, ReplicaSpec};
+use super::super::super::super::kinds::{non_empty, strings};
+use super::super::super::super::object::Document;
+use super::super::super::scheduling;
+use super::super::template::Template;
+use super::{processes_per_node, replicas, run_policy, torchrun};
+use crate::language::design::{Scheduler, Workload};
+use crate::support::base::compact::map_of;
+
+/// The SSH key directory of `mpiuser`, the user in the operator's images.
+const SSH_DIR: &str = "/home/mpiuser/.ssh";
+
+/// `torchrun` uses the launcher for rendezvous and gets its node rank from `mpirun`.
+pub(super) fn rendezvous(template: &Template) -> Vec<EnvVar> {
+    let name = &template.workload.name;
+    if !template.workload.starts(&["torchrun"]) {
+        return Vec::new();
+    }
+    torchrun(template, format!("{name}-launcher.{name}"))
+}
+
+/// The launcher command. An MPI launch command is used unchanged. Any other command is wrapped in
+/// `mpirun`, which forwards the environment. `torchrun` is started once per node.
+fn launch(workload: &Workload, variables: impl Iterator<Item = String>) -> Vec<String> {
+    let command = &workload.command;
+    if command.is_empty() || workload.starts(&["mpiexec", "horovodrun"]) {
+        return command.clone();
+    }
+    // torchrun starts the ranks within each node.
+    let torchrun = workload.starts(&["torchrun"]);
+    // Remote ranks get the environment of sshd, not that of the container.
+    let forwarded = variables
+        .chain(strings(["PATH", "LD_LIBRARY_PATH"]))
+        .flat_map(|name| ["-x".to_owned(), name]);
+    if workload.starts(&["mpirun"]) {
+        return [&command[..1], &forwarded.collect::<Vec<_>>(), &command[1..]].concat();
+    }
+    mpirun(torchrun)
+        .into_iter()
+        .chain(forwarded)
+        .chain(rank_wrapper(torchrun))
+        .chain(command.iter().cloned())
+        .collect()
+}
+
+/// The `mpirun` prefix that starts a command once per GPU or once per node.
+fn mpirun(once_per_node: bool) -> Vec<String> {
+    let mapping = ["--map-by", "ppr:1:node"].into_iter().filter(|_| once_per_node);
+    strings(["mpirun", "--bind-to", "none"].into_iter().chain(mapping))
+}
+
+/// Passes the MPI rank to `torchrun` as its node rank.
+fn rank_wrapper(torchrun: bool) -> Vec<String> {
+    let shell = ["sh", "-c", "PET_NODE_RANK=$OMPI_COMM_WORLD_RANK exec \"$0\" \"$@\""];
+    strings(shell.into_iter().filter(|_| torchrun))
+}
+
+/// Builds the MPIJob for a training workload.
+pub(super) fn lower(template: &Template) -> Document {
+    let w = template.workload;
+    let spec = MpiJobSpec {
+        slots_per_worker: processes_per_node(template),
+        run_launcher_as_worker: true,
+        ssh_auth_mount_path: SSH_DIR,
+        run_policy: run_policy(w.restarts),
+        mpi_replica_specs: roles(template),
+    };
+    let mut job = template.input.workload_object(w, MPIJob { spec, ..Default::default() });
+
+    // Without this size, KAI gives no PodGroup to a job that has no Worker. Source: KAI Scheduler
+    // 0.17.0, pkg/podgrouper/podgrouper/plugins/kubeflow.
+    if w.nodes == 1 && template.input.design().cluster.scheduler == Scheduler::Kai {
+        job.value["spec"]["runPolicy"]["schedulingPolicy"]["minAvailable"] = 1.into();
+    }
+
+    let job = scheduling::with_queue_labels(template.input, w, job)
+        .from("/spec/mpiReplicaSpecs/Worker/replicas", w.at.set("nodes"))
+        .from("/spec/runPolicy/backoffLimit", w.at.set("restarts"));
+    template.explain(explain(job), "/spec/mpiReplicaSpecs/Launcher/template")
+}
+
+fn explain(job: Document) -> Document {
+    job.because(
+        "/spec/runLauncherAsWorker",
+        "The launcher runs rank 0, so every pod has GPUs and takes part in training.",
+    )
+    .because(
+        "/spec/sshAuthMountPath",
+        "The image must include Open MPI and an SSH server for the user mpiuser, like the \
+        operator's base images.",
+    )
+    .because("/spec/slotsPerWorker", "Runs one process per GPU.")
+}
+
+fn roles(template: &Template) -> BTreeMap<&'static str, ReplicaSpec> {
+    let workers = template.workload.nodes - 1;
+    let launcher = replicas(template, "launcher", 1, "Never", launcher(template));
+    let mut roles = map_of([("Launcher", launcher)]);
+    if workers > 0 {
+        let worker = replicas(template, "worker", workers, "OnFailure", worker(template));
+        roles.insert("Worker", worker);
+    }
+    roles
+}
+
+fn launcher(template: &Template) -> Container {
+    let mut launcher = template.container("launcher");
+    let variables = launcher.env.iter().flatten().map(|variable| variable.name.clone());
+    launcher.command = non_empty(launch(template.workload, variables));
+    launcher
+}
+
+/// A worker runs sshd, through which the launcher starts its ranks.
+fn worker(template: &Template) -> Container {
+    Container {
+        command: Some(strings(["/usr/sbin/sshd", "-De", "-f", "/home/mpiuser/.sshd_config"])),
+        args: None,
+        ..template.container("worker")
+    }
+}

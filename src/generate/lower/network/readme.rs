@@ -1,0 +1,290 @@
+//! Generates `network/README.md`: instructions for racking, cabling and switch configuration.
+
+use super::super::Artifacts;
+use crate::generate::Compilation;
+use crate::language::design::{Design, Fabric, FabricId, Network};
+use crate::plan::topology::{FabricPlan, Switch};
+use crate::support::base::bundle_path::{Area, BundlePath};
+use crate::support::base::names::{count_of, grouped};
+use crate::support::base::{Dimension, Quantity};
+
+/// File name fragments that decide which sections the README has.
+const PARTS: [&str; 7] = [
+    "switches/",
+    ".nvue.yaml",
+    ".config_db.json",
+    ".eos.cfg",
+    "-opensm.conf",
+    "topology.conf",
+    "nccl-topo",
+];
+
+/// Returns the file name fragments that occur in the bundle's `network/` directory.
+pub fn parts(artifacts: &Artifacts) -> Vec<&'static str> {
+    PARTS
+        .into_iter()
+        .filter(|part| {
+            artifacts
+                .files
+                .keys()
+                .any(|path| BundlePath(path).is_under(Area::Network) && path.contains(part))
+        })
+        .collect()
+}
+
+const DEVICE_GRAPH: &str = "\n`nccl-topo-*.xml` describes the device topology of a host. Use it as \
+    `NCCL_TOPO_FILE` if a virtual machine hides the real topology. The first lines of the file \
+    list the values that you must fill in.\n";
+
+/// Renders the README.
+pub fn page(c: &Compilation, parts: &[&'static str]) -> String {
+    if c.topology.switches.is_empty() {
+        return without_switches(c, parts);
+    }
+    let rack_step = if c.design.racks.is_empty() {
+        "Choose a location for each host and switch."
+    } else {
+        "Mount the hardware as shown in [racks.svg](racks.svg). Rack unit 1 is at the bottom."
+    };
+    let mut out = fabrics(c) + &ORDER_OF_WORK.replace("PLACES", rack_step);
+    out.extend(configurations(parts));
+    out.extend(manual_switches_note(c));
+    out.extend(routers(c));
+    out += if parts.contains(&"switches/") { CHECKS } else { MANUAL_CHECKS };
+    out + &topology_files_note(parts)
+}
+
+/// The table of fabrics that have switches.
+fn fabrics(c: &Compilation) -> String {
+    let rows: String = c.design.fabrics.ids().into_iter().filter_map(|id| fabric(c, id)).collect();
+    format!(
+        "# Network\n\n| Fabric | Topology | Switches | Links | Oversubscription | Disconnected if \
+        one switch fails | Diagram |\n|---|---|---|---|---|---|---|\n{rows}"
+    )
+}
+
+/// Describes the topology files for Slurm and NCCL.
+fn topology_files_note(parts: &[&'static str]) -> String {
+    let slurm = if parts.contains(&"topology.conf") {
+        "\n`topology.conf` describes the fabric for Slurm and topograph.\n"
+    } else {
+        ""
+    };
+    format!("{slurm}{}", device_graph(parts))
+}
+
+fn device_graph(parts: &[&'static str]) -> &'static str {
+    if parts.contains(&"nccl-topo") { DEVICE_GRAPH } else { "" }
+}
+
+/// Renders the README for a design that has no switches.
+fn without_switches(c: &Compilation, parts: &[&'static str]) -> String {
+    let addresses = if c.topology.addresses.is_empty() {
+        ""
+    } else {
+        " `addresses.csv` lists the IP addresses of the hosts."
+    };
+    format!("# Network\n\n{}{addresses}\n{}", ownership_note(&c.design), device_graph(parts))
+}
+
+/// Explains why the bundle has no switch configuration.
+fn ownership_note(design: &Design) -> &'static str {
+    if design.fabrics.iter().any(|fabric| !fabric.direct_cables().is_empty()) {
+        "`cables.csv` lists the direct cables between hosts. The bundle has no switch \
+        configuration."
+    } else if design.fabrics.iter().any(|fabric| fabric.existing) {
+        "The design uses your existing switches, so the bundle has no cabling plan or switch \
+        configuration."
+    } else if design.cluster.distribution.is_cloud() || design.racks.is_empty() {
+        "Your provider manages the network, so the bundle has no rack layout or cabling plan."
+    } else {
+        "The design has no fabric, so the bundle has no cabling plan, and the hosts keep their \
+        current network configuration. `bom.csv` lists the hardware in the racks."
+    }
+}
+
+/// The table row for a fabric, or `None` if the fabric has no switches.
+fn fabric(c: &Compilation, id: FabricId) -> Option<String> {
+    let (fabric, plan) = (&c.design.fabrics[id], &c.topology.fabrics[id]);
+    let name = &fabric.name;
+    (!plan.switches.is_empty()).then(|| {
+        format!(
+            "| {name} | {} | {} | {} | {} | {} | [fabric-{name}.svg](fabric-{name}.svg) |\n",
+            fabric.topology.word(),
+            switches(plan),
+            links(plan),
+            ratio(plan),
+            worst_switch_loss(c, id)
+        )
+    })
+}
+
+fn ratio(plan: &FabricPlan) -> String {
+    plan.ratio.map_or("–".into(), |r| Quantity::new(r, Dimension::Ratio).to_string())
+}
+
+fn switches(plan: &FabricPlan) -> String {
+    let tiers = plan.tiers.iter().map(|(tier, model, count)| {
+        format!("{} {} {}", grouped((*count).into()), model.name, tier.noun(*count))
+    });
+    tiers.collect::<Vec<_>>().join(", ")
+}
+
+fn links(plan: &FabricPlan) -> String {
+    let kinds = plan.cables.iter().map(|((from, to, gbps), count)| {
+        format!("{} {from}–{to} {gbps}G", grouped((*count).into()))
+    });
+    kinds.collect::<Vec<_>>().join(", ")
+}
+
+/// The largest number of hosts that one switch failure disconnects from the fabric.
+fn worst_switch_loss(c: &Compilation, fabric: FabricId) -> String {
+    let losses = c.topology.analysis(&c.design, fabric).losses.iter();
+    match losses.map(|loss| loss.hosts_cut).max() {
+        None | Some(0) => "no hosts".into(),
+        Some(worst) => count_of(worst as usize, "host"),
+    }
+}
+
+const ORDER_OF_WORK: &str = "\n## Installation steps\n\n1. Order the parts in `bom.csv`. Cable \
+    lengths include the run up to the tray, along the row and down, plus the fabric's slack. If \
+    `part` is empty, order by the other columns. The `gpu` and `nic` rows are included in the \
+    servers. Each `uplink` needs a cable and modules that suit your own switch. The list excludes \
+    PDUs that no rack declares, power cords, rails, cooling, patch panels, external storage and \
+    its switch ports, spares, licenses and support. \
+    `links.csv` says which plug goes into \
+    which cage.\n2. PLACES\n3. Connect the cables in \
+    `cables.csv`. Each row is one link and gives the device, rack, unit and port of both ends. \
+    Rows with the same `label` are one physical cable: a breakout cable or a twin-port cable. Sort \
+    by `a_rack` to pull cables, or by `label` to print labels.\n4. Assign the IP addresses of BMCs \
+    and PDUs, either manually or by MAC address on your DHCP server. `addresses.csv` lists the \
+    addresses of all hosts, switches and PDUs.\n";
+
+const CHECKS: &str = "\n## Verify the cabling\n\nEach port description in `switches/` names the \
+    device and port at the other end of the cable. Compare the descriptions with the LLDP \
+    neighbours: run `nv show interface --view=lldp` on Cumulus Linux, or `show lldp table` on \
+    SONiC. On InfiniBand, compare the output of `iblinkinfo` with `ports.csv`, which lists all \
+    used and unused switch ports. A port with no peer is free. The exception is a leaf with \
+    `uplink`, whose last ports connect to your existing network.\n";
+
+const MANUAL_CHECKS: &str = "\n## Verify the cabling\n\nList the LLDP neighbours on each switch, \
+    or run `lldpctl` on each host. On InfiniBand, run `iblinkinfo`. Compare the output with \
+    `ports.csv`, which lists all switch ports. A port with no peer is free.\n";
+
+/// Installation instructions for switch files, keyed by file name suffix.
+const KINDS: [(&str, &str); 4] = [
+    (".eos.cfg", "on Arista EOS, merge `*.eos.cfg` in a `configure session`"),
+    (
+        ".nvue.yaml",
+        "on Cumulus Linux 5.15 or newer, copy `*.nvue.yaml` to `/etc/nvue.d/startup.yaml`, then \
+        run `nv config apply startup`",
+    ),
+    (
+        ".config_db.json",
+        "on SONiC, run `*.breakout.sh` if the switch has one, run `config qos reload` and `config \
+        save` for the buffer settings of the platform, merge `*.config_db.json` into \
+        `/etc/sonic/config_db.json`, then run `config reload`",
+    ),
+    (
+        "-opensm.conf",
+        "for InfiniBand, run one subnet manager for each row of `*-managers.csv` (on a host, \
+        select the port with `opensm --guid`), and follow the first line of `*-opensm.conf` and \
+        `*-partitions.conf`",
+    ),
+];
+
+/// The installation step that configures the switches.
+fn configurations(parts: &[&'static str]) -> Option<String> {
+    let kinds = KINDS.iter().filter(|(part, _)| parts.contains(part)).map(|(_, kind)| *kind);
+    let kinds = kinds.collect::<Vec<_>>().join("; ");
+    parts
+        .contains(&"switches/")
+        .then(|| format!("5. Configure each switch with its file in `switches/`: {kinds}.\n"))
+}
+
+/// Names the switches that the user must configure manually.
+fn manual_switches_note(c: &Compilation) -> Option<String> {
+    let names = first_and_last(&unmanaged(c))?;
+    Some(format!(
+        "\nConfigure {names} manually. `cables.csv` and `addresses.csv` list the device on each \
+        port, and the table above describes the fabrics. If a host's netplan file bonds two ports \
+        in a fabric, enable LACP on the matching switch ports.\n"
+    ))
+}
+
+fn first_and_last(names: &[&str]) -> Option<String> {
+    match names {
+        [] => None,
+        [only] => Some((*only).to_owned()),
+        [first, .., last] => Some(format!("{first} … {last}")),
+    }
+}
+
+/// The names of the managed Ethernet switches that have no generated configuration.
+fn unmanaged(c: &Compilation) -> Vec<&str> {
+    let switches = c.topology.switches.iter().filter(|switch| needs_manual_config(c, switch));
+    switches.map(|switch| switch.name.as_str()).collect()
+}
+
+fn needs_manual_config(c: &Compilation, switch: &Switch) -> bool {
+    let lacks_config =
+        switch.model.managed && !c.design.fabrics[switch.fabric].configures(&switch.model);
+    lacks_config && c.design.fabrics[switch.fabric].is_ethernet()
+}
+
+/// Lists the gateway addresses that hosts use but no planned switch provides.
+fn routers(c: &Compilation) -> Option<String> {
+    let networks = c.design.networks.iter().filter(|network| network.sound);
+    let routers: Vec<String> = networks.filter_map(|network| router(c, network)).collect();
+    (!routers.is_empty()).then(|| {
+        format!(
+            "\nThe switches do not act as gateways. Provide routers with these addresses: {}.\n",
+            routers.join("; ")
+        )
+    })
+}
+
+/// Describes the gateway of a network, unless the network consists of point-to-point links.
+fn router(c: &Compilation, network: &Network) -> Option<String> {
+    let gateway = network.gateway.filter(|_| !network.is_pairs())?;
+    let vlan = network.vlan.map(|vlan| format!(", VLAN {vlan}")).unwrap_or_default();
+    let location = router_location(&c.design.fabrics[network.fabric]);
+    Some(format!("`{gateway}` for network `{}`{vlan}, {location}", network.name))
+}
+
+/// Describes where routers connect to the fabric.
+fn router_location(fabric: &Fabric) -> String {
+    let location =
+        if fabric.uplink.is_some() { "through the uplink" } else { "on a free leaf port" };
+    format!("{location} of fabric `{}`", fabric.name)
+}
+
+/// Describes the bonds that the existing network must provide for site uplinks.
+pub fn uplinks(c: &Compilation) -> String {
+    let is_bonded = |fabric: &&Fabric| {
+        fabric.has_routed_defaults
+            && fabric.is_configured()
+            && (fabric.routed().is_none() || fabric.is_overlaid())
+            && fabric.uplink.as_ref().is_some_and(|uplink| uplink.fabric.is_none())
+    };
+    let line = |fabric: &Fabric| {
+        format!(
+            "- Fabric `{}`: {}\n",
+            fabric.name,
+            if fabric.is_overlaid() {
+                "connect only the first two leaves. Their uplinks are one bond. Filter spanning \
+                tree BPDUs on your side, because EVPN multihoming does not support them."
+            } else {
+                "the uplinks of each leaf, or of each MLAG pair, are one bond."
+            }
+        )
+    };
+    let lines: String = c.design.fabrics.iter().filter(is_bonded).map(line).collect();
+    if lines.is_empty() {
+        return lines;
+    }
+    format!(
+        "\n## Site uplinks\n\nConfigure a matching LACP bond on your switch. A single link is not \
+        bonded.\n\n{lines}"
+    )
+}

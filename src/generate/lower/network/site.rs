@@ -1,0 +1,79 @@
+//! Generates the DHCP reservations and DNS records that the user's servers must provide.
+
+use super::super::Artifacts;
+use crate::generate::Compilation;
+use crate::language::design::{Addressing, HostId};
+use crate::plan::topology::Address;
+use crate::support::base::escape::cell;
+
+/// Writes `dhcp.csv` and `dns.csv`, omitting empty tables.
+pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
+    let mut table = |path: &str, header: &str, rows: String| {
+        if !rows.is_empty() {
+            artifacts.text(path, format!("{header}\n{rows}"));
+        }
+    };
+    let header = "network,hostname,mac,address,prefix_length,gateway,dns,mtu";
+    table("network/dhcp.csv", header, leased(c).map(|address| lease(c, address)).collect());
+    table("network/dns.csv", "name,type,address", records(c).collect());
+}
+
+/// Returns the DHCP and DNS paragraphs of the network README.
+pub fn page(c: &Compilation) -> String {
+    let dhcp = leased(c).next().map(|_| {
+        "\nThe addresses in `dhcp.csv` are not configured statically on the hosts. Reserve each \
+        address on your DHCP server, by MAC address or by the host name that the host sends. If a \
+        node's address changes, the node must join the cluster again.\n"
+    });
+    let dns = records(c).next().map(|_| {
+        "\nAdd the records in `dns.csv` to your DNS server before the hosts join the \
+            cluster.\n"
+    });
+    dhcp.into_iter().chain(dns).collect()
+}
+
+fn leased(c: &Compilation) -> impl Iterator<Item = &Address> {
+    let is_leased =
+        |entry: &&Address| c.design.networks[entry.network].addresses == Addressing::Dhcp;
+    c.topology.addresses.iter().filter(is_leased).filter(|entry| !entry.of_pods)
+}
+
+fn lease(c: &Compilation, entry: &Address) -> String {
+    let (network, name) =
+        (&c.design.networks[entry.network], entry.owner.name(&c.design, &c.topology));
+    let mac = entry.owner.host().and_then(|host| mac(c, host, entry)).unwrap_or("");
+    // A second default route would compete with the default route of the node network.
+    let own = entry.owner.host().and_then(|host| c.topology.node_network_of(&c.design, host));
+    let routes = Some(entry.network) == c.design.node_network().and(own)
+        || c.design.fabrics[network.fabric].management;
+    let gateway = network.gateway.filter(|_| routes).map_or_else(String::new, |ip| ip.to_string());
+    let dns: Vec<String> =
+        c.design.cluster.dns.iter().filter(|_| routes).map(ToString::to_string).collect();
+    format!(
+        "{},{},{mac},{},{},{gateway},{},{}\n",
+        network.name,
+        cell(&name),
+        entry.address,
+        entry.prefix,
+        dns.join(" "),
+        network.ip_mtu(&c.design.fabrics)
+    )
+}
+
+/// The MAC address of the DHCP client. A bond generates a MAC address, so the server must identify
+/// it by host name.
+fn mac<'a>(c: &'a Compilation, host: HostId, entry: &Address) -> Option<&'a str> {
+    c.design.hosts[host].macs.get(entry.interface.split('.').next()?).map(String::as_str)
+}
+
+fn records(c: &Compilation) -> impl Iterator<Item = String> {
+    c.topology.addresses.iter().filter_map(|entry| {
+        let name = c.design.dns_name(entry.owner.host()?, Some(entry.network))?;
+        Some(format!(
+            "{},{},{}\n",
+            cell(&name),
+            if entry.address.is_ipv4() { "A" } else { "AAAA" },
+            entry.address
+        ))
+    })
+}

@@ -1,0 +1,105 @@
+//! Groups the bridged ports of a switch into LACP bonds, in the same way for every switch OS.
+
+use std::collections::BTreeMap;
+
+use super::{Port, SwitchView};
+use crate::language::design::{HostId, SwitchOs};
+use crate::plan::topology::End;
+use crate::plan::topology::bonds::has_bonds;
+use crate::plan::topology::fabric::SwitchId;
+use crate::plan::topology::forwarding::lacp_system;
+use crate::support::base::compact::Order as _;
+
+/// The ports of one switch that lead to the same LACP partner.
+pub struct Bond<'p> {
+    /// Both leaves of a pair use the same number for the same partner.
+    pub number: u32,
+    pub members: Vec<&'p Port>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Partner {
+    Host(HostId),
+    Switch(SwitchId),
+    Site,
+}
+
+/// The number of the bond that contains a port.
+pub fn bond_of(bonds: &[Bond], port: &Port) -> Option<u32> {
+    bonds
+        .iter()
+        .find(|bond| bond.members.iter().any(|member| member.slot == port.slot))
+        .map(|bond| bond.number)
+}
+
+impl SwitchView<'_> {
+    /// All bonds except the MLAG peer link, in port order.
+    pub(super) fn bonds<'p>(&self, ports: &'p [Port]) -> Vec<Bond<'p>> {
+        let mut members: BTreeMap<Partner, Vec<&Port>> = BTreeMap::new();
+        for port in ports {
+            if let Some(partner) = self.partner(port) {
+                members.entry(partner).or_default().push(port);
+            }
+        }
+        let bonds = members.into_iter().filter_map(|(partner, members)| {
+            Some(Bond { number: self.bond_number(partner)?, members })
+        });
+        let mut bonds = Vec::from_iter(bonds);
+        bonds.order_by_key(|bond| bond.members[0].slot);
+        bonds
+    }
+
+    fn system_of(&self, switch: SwitchId) -> SwitchId {
+        lacp_system(&self.c.design, &self.c.topology, switch)
+    }
+
+    fn partner(&self, port: &Port) -> Option<Partner> {
+        let fabric = self.fabric();
+        match port.end {
+            _ if !self.bridges() || port.address.is_some() => None,
+            Some(End::Host(port)) => has_bonds(fabric).then_some(Partner::Host(port.host)),
+            _ if !fabric.has_routed_defaults || port.is_peer_link(self.peer_leaf()) => None,
+            Some(End::Switch(other, _)) => {
+                let far = self.for_switch(other);
+                let speaks_lacp = far.bridges()
+                    && far.fabric().is_configured()
+                    && far.fabric().configures(&far.switch().model);
+                speaks_lacp.then(|| Partner::Switch(self.system_of(other)))
+            }
+            Some(_) => None,
+            None => Some(Partner::Site),
+        }
+    }
+
+    /// Returns `None` for a single link, which needs no bond. A bond to a switch or to the site is
+    /// numbered by its first port, so that its number does not change when the fabric grows.
+    fn bond_number(&self, partner: Partner) -> Option<u32> {
+        if let Partner::Host(host) = partner {
+            return self.c.topology.bonds[self.switch().fabric].get(&host).copied();
+        }
+        let mut positions = Vec::new();
+        for view in
+            [Some(self.id), self.paired_leaf()].into_iter().flatten().map(|id| self.for_switch(id))
+        {
+            let ports = view.ports().into_iter().filter(|port| view.partner(port) == Some(partner));
+            positions.extend(
+                ports.map(|port| {
+                    (view.id, u32::from(port.slot.cage) * 8 + u32::from(port.slot.sub))
+                }),
+            );
+        }
+        // These ranges are above the numbers of host bonds.
+        let base =
+            if self.switch().model.operating_system() == SwitchOs::Cumulus { 60_000 } else { 900 };
+        positions.iter().min().filter(|_| positions.len() > 1).map(|(_, position)| base + position)
+    }
+
+    /// Only the first leaf pair of an EVPN fabric connects to the site. Spanning tree cannot detect
+    /// the loop that a second uplink would form through the overlay.
+    pub(super) fn is_spare_uplink(&self, port: &Port) -> bool {
+        port.end.is_none()
+            && self.fabric().has_routed_defaults
+            && self.fabric().is_overlaid()
+            && self.system_of(self.id) != self.first()
+    }
+}

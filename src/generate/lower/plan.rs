@@ -1,0 +1,840 @@
+//! Generates `plan.json`, the machine-readable plan. docs/plan.md defines the format. Fields may be
+//! added but never renamed.
+
+use std::borrow::Cow;
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+
+use num_traits::ToPrimitive as _;
+use serde::{Serialize, Serializer};
+
+use crate::generate::Compilation;
+use crate::language::design::devices::{Discovered, Gpus};
+use crate::language::design::{self, Design, FabricId, HostId, VolumeId};
+use crate::plan::nodes::resources::by_claim;
+use crate::plan::nodes::{NodeShape, NodeTaint, PodShape, Resources, format_amount, levels};
+use crate::plan::simulate::failures::{Case, Dependencies};
+use crate::plan::topology::racks::Load;
+use crate::plan::topology::storage::planned_figures;
+use crate::plan::topology::{FabricPlan, analysis, materials, path};
+use crate::support::base::compact::IntoMap as _;
+use crate::support::base::quantity::to_f64;
+use crate::support::base::{Rational, Table};
+
+mod dra;
+pub(crate) mod machines;
+pub(super) mod rails;
+
+/// Writes `plan.json`.
+///
+/// # Errors
+/// Returns any I/O error from `out`.
+pub fn write(compilation: &Compilation, out: &mut dyn Write) -> io::Result<()> {
+    write_plan(&plan(compilation), out)
+}
+
+/// Analyses the fabrics and failures now, and returns a faster equivalent of [`write`].
+#[cfg(not(target_arch = "wasm32"))]
+pub(super) fn prepare(c: &Compilation) -> super::Stream {
+    let points = single_points(c);
+    c.design.fabrics.ids().into_iter().for_each(|id| _ = c.topology.analysis(&c.design, id));
+    Box::new(move |c, out| write_plan(&plan_with(c, points.clone()), out))
+}
+
+fn write_plan(plan: &Plan, out: &mut dyn Write) -> io::Result<()> {
+    let mut buffer = io::BufWriter::with_capacity(1 << 16, out);
+    serde_json::to_writer_pretty(&mut buffer, plan)?;
+    buffer.write_all(b"\n")?;
+    buffer.flush()
+}
+
+/// The contents of `plan.json`. Large lists are streamed to avoid copying every host in memory.
+#[derive(Serialize)]
+pub struct Plan<'a> {
+    format: u32,
+    /// The generation of defaults. Omitted for generation 1, which predates this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    defaults: Option<u8>,
+    cluster: Cluster<'a>,
+    #[serde(serialize_with = "hosts")]
+    hosts: &'a Compilation,
+    machines: Vec<machines::Machine>,
+    pools: Vec<Pool<'a>>,
+    fabrics: Vec<Fabric<'a>>,
+    queues: Vec<Queue<'a>>,
+    #[serde(serialize_with = "workloads")]
+    workloads: &'a Compilation,
+    storage: Vec<Storage<'a>>,
+    volumes: Vec<Volume<'a>>,
+    bill_of_materials: Vec<Material>,
+    expected: Vec<Expected<'a>>,
+    racks: Vec<Rack<'a>>,
+    appliances: Vec<Appliance<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    gateways: Vec<serde_json::Value>,
+    single_points_of_failure: Vec<serde_json::Value>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    rail_layouts: Vec<rails::RailLayout<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    rail_networks: Vec<rails::RailNetwork<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    dra_devices: Vec<dra::Published<'a>>,
+}
+
+/// The groups of devices that cause an outage. Only the first devices of a group are named.
+fn single_points(c: &Compilation) -> Vec<serde_json::Value> {
+    let model = Dependencies::new(&c.design, &c.topology, &c.nodes, &c.manifests);
+    let group = |case: Case| {
+        let names = case.devices.iter().take(16).map(|d| c.topology.devices(&c.design).name(*d));
+        let outages = case.effects.iter().filter(|effect| effect.is_outage);
+        serde_json::json!({
+            "kind": case.kind, "fabric": case.fabric.map(|id| &c.design.fabrics[id].name),
+            "count": case.devices.len(), "devices": Vec::from_iter(names),
+            "stops": Vec::from_iter(outages.map(|effect| &effect.subject)),
+        })
+    };
+    model.single_points().into_iter().map(group).collect()
+}
+
+fn gateway(design: &Design, gateway: &design::Gateway) -> serde_json::Value {
+    let route = |route: &design::Route| {
+        serde_json::json!({
+            "workload": route.workload.name, "service": route.service, "host": route.port.host,
+            "port": route.outer_port(), "path": route.port.path, "models": route.port.models,
+            "protocol": route.port.protocol, "auth": route.port.auth, "from": route.callers(),
+        })
+    };
+    serde_json::json!({
+        "name": gateway.name, "controller": gateway.controller, "balancer": gateway.balancer,
+        "address": gateway.address(),
+        "routes": Vec::from_iter(design.routes_of(gateway).iter().map(route)),
+    })
+}
+
+/// A host that is not in a pool and is therefore not a Kubernetes node.
+#[derive(Serialize)]
+struct Appliance<'a> {
+    name: &'a str,
+    system: &'a str,
+    rack: Option<&'a str>,
+    bottom_u: Option<i64>,
+    height_u: Option<i64>,
+}
+
+#[derive(Serialize)]
+struct Cluster<'a> {
+    name: &'a str,
+    kubernetes: &'a str,
+    distribution: &'a str,
+}
+
+#[derive(Serialize)]
+struct Host<'a> {
+    name: &'a str,
+    path: &'a str,
+    machine: usize,
+    system: &'a str,
+    pool: &'a str,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    roles: Vec<design::HostRole>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    address: Option<std::net::IpAddr>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    maintenance: bool,
+    rack: Option<&'a str>,
+    bottom_u: Option<i64>,
+    height_u: Option<i64>,
+    labels: BTreeMap<Cow<'a, str>, Cow<'a, str>>,
+    taints: Vec<Taint<'a>>,
+    capacity: &'a BTreeMap<String, String>,
+    allocatable: &'a BTreeMap<String, String>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    gpu_labels: &'a Discovered,
+}
+
+/// The parts of a host that all nodes of one pool and system share.
+struct Shape {
+    capacity: Amounts,
+    allocatable: Amounts,
+    gpu_labels: OnceCell<Discovered>,
+}
+
+#[derive(Serialize)]
+struct Taint<'a> {
+    key: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value: Option<&'a str>,
+    effect: &'a str,
+}
+
+#[derive(Serialize)]
+struct Pool<'a> {
+    name: &'a str,
+    hosts: usize,
+    gpus: usize,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    gpu: Option<&'a str>,
+}
+
+#[derive(Serialize)]
+struct Fabric<'a> {
+    name: &'a str,
+    kind: &'a str,
+    topology: &'a str,
+    planes: i64,
+    tiers: Vec<TierCount<'a>>,
+    cables: Vec<Cables<'a>>,
+    oversubscription: [i64; 2],
+    injection_gbps: Gbps,
+    max_hops: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    bisection_gbps: Option<Gbps>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    blocked_links: Option<u64>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    domains: &'a [i64],
+    ports_free: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    taper: Option<[i64; 2]>,
+    /// The number of host-to-host paths that share no cable.
+    disjoint_paths: i64,
+    /// The number of hosts that a host can reach on each rail.
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    rail_reach: &'a [i64],
+    /// Hosts with one cable to the fabric.
+    single_cable_hosts: i64,
+    /// The worst single-switch failure in each tier.
+    loss_of_a_switch: Vec<Loss<'a>>,
+}
+
+#[derive(Serialize)]
+struct Loss<'a> {
+    tier: &'static str,
+    switch: &'a str,
+    hosts_cut_off: i64,
+    gpus_cut_off: i64,
+    hosts_degraded: i64,
+    injection_gbps: Gbps,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    bisection_gbps: Option<Gbps>,
+    switches_that_cut_off: i64,
+}
+
+#[derive(Serialize)]
+struct TierCount<'a> {
+    tier: &'a str,
+    model: &'a str,
+    switches: i64,
+}
+
+#[derive(Serialize)]
+struct Cables<'a> {
+    from: &'a str,
+    to: &'a str,
+    count: i64,
+    gbps: u64,
+}
+
+/// A rate that is serialized as an integer if it has no fractional part.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Gbps {
+    Whole(i64),
+    Part(f64),
+}
+
+impl From<Rational> for Gbps {
+    fn from(rate: Rational) -> Self {
+        let value = rate * Rational::from_integer(8) / Rational::from_integer(1_000_000_000);
+        match value.to_integer().to_i64() {
+            Some(integer) if value.is_integer() => Self::Whole(integer),
+            _ => Self::Part(crate::support::base::quantity::to_f64(value)),
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct Queue<'a> {
+    name: &'a str,
+    pool: Option<&'a str>,
+    gpus: Option<i64>,
+    borrow: i64,
+    lend: i64,
+    cohort: Option<&'a str>,
+    namespace: &'a str,
+}
+
+#[derive(Serialize)]
+struct Workload<'a> {
+    name: &'a str,
+    kind: &'a str,
+    namespace: &'a str,
+    object: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    queue: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    checkpoint: Option<Checkpoint>,
+    pods: Vec<Pods<'a>>,
+}
+
+#[derive(Serialize)]
+struct Checkpoint {
+    every_s: Option<u64>,
+    /// The write time at the bottleneck of the path to the volume.
+    write_s: Option<u64>,
+}
+
+#[derive(Serialize)]
+struct Pods<'a> {
+    template: &'a str,
+    count: usize,
+    requests: BTreeMap<String, String>,
+    /// Devices allocated through DRA claims, keyed by their resource names in quotas.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    claims: BTreeMap<String, String>,
+    candidates: Vec<&'a str>,
+    placed: Vec<&'a str>,
+}
+
+#[derive(Serialize)]
+struct Storage<'a> {
+    name: &'a str,
+    kind: &'a str,
+    raw_bytes: Option<u64>,
+    usable_bytes: Option<u64>,
+    read_bytes_per_s: Option<u64>,
+    write_bytes_per_s: Option<u64>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    disks: Vec<HostDisks<'a>>,
+}
+
+/// The hosts of a storage that have equal disks.
+#[derive(Serialize)]
+struct HostDisks<'a> {
+    name: &'a str,
+    role: design::disks::DiskRole,
+    #[serde(flatten)]
+    disks: design::disks::Disks,
+    hosts: Vec<&'a str>,
+}
+
+fn host_disks<'a>(design: &'a Design, storage: &'a design::Storage) -> Vec<HostDisks<'a>> {
+    let Some((_, name)) = storage.on_disks() else { return Vec::new() };
+    let role = design::disks::DiskRole::of(storage);
+
+    let mut all = Vec::new();
+    for group in design.disks_of(storage) {
+        let hosts = group.hosts.iter().map(|host| &*design.hosts[*host].name).collect();
+        all.push(HostDisks { name, role, disks: group.facts, hosts });
+    }
+    all
+}
+
+#[derive(Serialize)]
+struct Volume<'a> {
+    name: &'a str,
+    on: String,
+    bytes: Option<u64>,
+    /// The throughput available to each workload that mounts the volume.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    paths: Vec<StoragePath<'a>>,
+}
+
+/// The bottlenecks on the path from a workload to a volume.
+#[derive(Serialize)]
+struct StoragePath<'a> {
+    workload: &'a str,
+    transport: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    not_checked: Option<String>,
+    read_bytes_per_s: Option<u64>,
+    read_limit: Option<&'static str>,
+    write_bytes_per_s: Option<u64>,
+    write_limit: Option<&'static str>,
+}
+
+#[derive(Serialize)]
+struct Material {
+    class: &'static str,
+    model: String,
+    count: usize,
+}
+
+/// The totals of a rack. They exclude values missing from data sheets, and `lower_bounds` names the
+/// affected totals.
+#[derive(Serialize)]
+struct Rack<'a> {
+    name: &'a str,
+    height_u: i64,
+    used_u: i64,
+    power_w: u64,
+    heat_btu_h: u64,
+    airflow_cfm: u64,
+    weight_kg: f64,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    lower_bounds: Vec<&'static str>,
+    feeds: i64,
+    /// The load per feed if one feed fails.
+    feed_w: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    feed_capacity_w: Option<u64>,
+    /// The current per phase if one feed fails.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    feed_amps: Option<f64>,
+}
+
+#[derive(Serialize)]
+struct Expected<'a> {
+    test: &'static str,
+    scope: &'static str,
+    target: &'a str,
+    value: Number,
+    unit: &'static str,
+    bound: &'static str,
+    tolerance: f64,
+    source: &'static str,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Number {
+    Whole(u64),
+    Decimal(f64),
+}
+
+/// Resource amounts, formatted as Kubernetes quantities.
+type Amounts = BTreeMap<String, String>;
+
+fn quantities(resources: &Resources) -> Amounts {
+    resources.iter().map(|(name, amount)| (name.clone(), format_amount(name, *amount))).into_map()
+}
+
+fn floor_u64(value: Option<Rational>) -> Option<u64> {
+    value.and_then(|v| v.floor().to_integer().to_u64())
+}
+
+/// The plan of a compilation.
+pub fn plan(c: &Compilation) -> Plan<'_> {
+    plan_with(c, single_points(c))
+}
+
+fn plan_with(c: &Compilation, single_points_of_failure: Vec<serde_json::Value>) -> Plan<'_> {
+    let d = &c.design;
+    Plan {
+        format: 1,
+        defaults: Some(c.design.lock.generation() as u8).filter(|number| *number > 1),
+        single_points_of_failure,
+        rail_layouts: rails::layouts(c),
+        rail_networks: rails::networks(c),
+        dra_devices: dra::devices(d),
+        gateways: c.design.gateways.iter().map(|entry| gateway(&c.design, entry)).collect(),
+        cluster: Cluster {
+            name: &d.cluster.name,
+            kubernetes: &d.cluster.kubernetes,
+            distribution: d.cluster.distribution.as_str(),
+        },
+        hosts: c,
+        machines: machines::all(c),
+        pools: d.pools.iter().map(|p| pool(d, p)).collect(),
+        fabrics: d.fabrics.ids().into_iter().map(|id| fabric(c, id)).collect(),
+        queues: d.queues.iter().map(|q| queue(d, q)).collect(),
+        workloads: c,
+        storage: d.storages.iter().map(|s| storage(c, s)).collect(),
+        volumes: d.volumes.ids().into_iter().map(|id| volume(c, id)).collect(),
+        bill_of_materials: c.topology.materials(d).iter().map(material).collect(),
+        expected: expected(c),
+        racks: d.racks.iter().zip(c.topology.loads(d)).map(|(r, load)| rack(r, load)).collect(),
+        appliances: d.hosts.ids().into_iter().filter_map(|id| appliance(c, id)).collect(),
+    }
+}
+
+fn pool<'a>(d: &'a Design, p: &'a design::Pool) -> Pool<'a> {
+    let first = p.hosts.first().map(|h| &d.hosts[*h].system);
+    Pool {
+        name: &p.name,
+        hosts: p.hosts.len(),
+        gpus: p.hosts.iter().map(|h| d.hosts[*h].system.gpus().count()).sum(),
+        gpu: first
+            .and_then(|system| system.gpu_model())
+            .filter(|_| d.gpu_models(p).len() == 1)
+            .map(|gpu| gpu.name.as_str()),
+    }
+}
+
+fn queue<'a>(d: &'a Design, q: &'a design::Queue) -> Queue<'a> {
+    Queue {
+        name: &q.name,
+        pool: q.pools.first().map(|p| d.pools[*p].name.as_str()),
+        gpus: q.gpus,
+        borrow: q.borrow,
+        lend: q.lend,
+        cohort: q.cohort.as_deref(),
+        namespace: &q.namespace,
+    }
+}
+
+fn storage<'a>(c: &'a Compilation, s: &'a design::Storage) -> Storage<'a> {
+    let d = &c.design;
+    let f = planned_figures(d, &c.topology, s);
+    Storage {
+        name: &s.name,
+        kind: s.word().as_str(),
+        raw_bytes: floor_u64(f.raw),
+        usable_bytes: floor_u64(f.usable),
+        read_bytes_per_s: floor_u64(f.read),
+        write_bytes_per_s: floor_u64(f.write),
+        disks: host_disks(d, s),
+    }
+}
+
+fn volume(c: &Compilation, id: VolumeId) -> Volume<'_> {
+    let d = &c.design;
+    let v = &d.volumes[id];
+    let s = &d.storages[v.storage];
+    let part = v.part.and_then(|p| s.parts().get(p));
+    let mounting = d.workloads.iter().filter(|w| w.mounts.iter().any(|mount| mount.volume == id));
+    Volume {
+        name: &v.name,
+        on: part.map_or(s.name.clone(), |p| format!("{}.{}", s.name, p.name)),
+        bytes: v.size.whole().to_u64(),
+        paths: mounting.filter_map(|w| storage_path(c, w, s, v.part)).collect(),
+    }
+}
+
+/// Returns `None` for node-local storage.
+fn storage_path<'a>(
+    c: &Compilation,
+    w: &'a design::Workload,
+    s: &design::Storage,
+    part: Option<usize>,
+) -> Option<StoragePath<'a>> {
+    let found = c.topology.intact(&c.design).workload_path(w, s, part)?;
+    let [read, write] = path::narrowest(&found.steps);
+    (!s.is_of_one_host()).then(|| StoragePath {
+        workload: &w.name,
+        transport: found.transport.as_str().to_lowercase(),
+        not_checked: found.unchecked,
+        read_bytes_per_s: floor_u64(read.map(|(_, rate)| rate)),
+        read_limit: read.map(|(name, _)| name),
+        write_bytes_per_s: floor_u64(write.map(|(_, rate)| rate)),
+        write_limit: write.map(|(name, _)| name),
+    })
+}
+
+fn material(m: &materials::Material) -> Material {
+    Material { class: m.class.as_str(), model: m.text(), count: m.count }
+}
+
+fn appliance(c: &Compilation, id: HostId) -> Option<Appliance<'_>> {
+    let h = &c.design.hosts[id];
+    c.nodes.pool_of_host[id].is_none().then(|| Appliance {
+        name: &h.name,
+        system: &h.system.name,
+        rack: h.rack.map(|r| c.design.racks[r].name.as_str()),
+        bottom_u: c.topology.host_units[id],
+        height_u: h.height,
+    })
+}
+
+fn round_to_tenths(value: f64) -> f64 {
+    (value * 10.0).round() / 10.0
+}
+
+fn rack<'a>(r: &'a design::Rack, load: &Load) -> Rack<'a> {
+    let power = to_f64(load.power.value);
+    let feed = power / (r.feeds - 1).max(1) as f64;
+    Rack {
+        name: &r.name,
+        height_u: r.height,
+        used_u: load.units,
+        power_w: power.round() as u64,
+        heat_btu_h: load.heat().round() as u64,
+        airflow_cfm: to_f64(load.airflow.value).round() as u64,
+        weight_kg: round_to_tenths(to_f64(load.weight.value)),
+        lower_bounds: lower_bounds(load),
+        feeds: r.feeds,
+        feed_w: feed.round() as u64,
+        feed_capacity_w: r.supply.as_ref().map(|s| s.feed_capacity().floor() as u64),
+        feed_amps: r.supply.as_ref().map(|s| round_to_tenths(s.amperes(feed))),
+    }
+}
+
+/// Names the rack totals for which a device's value is unknown.
+fn lower_bounds(load: &Load) -> Vec<&'static str> {
+    let sums = [
+        ("power_w", load.power),
+        ("heat_btu_h", load.power),
+        ("airflow_cfm", load.airflow),
+        ("weight_kg", load.weight),
+    ];
+    sums.into_iter().filter(|(_, sum)| sum.at_least).map(|(name, _)| name).collect()
+}
+
+fn hosts<S: Serializer>(c: &&Compilation, serializer: S) -> Result<S::Ok, S::Error> {
+    // Thousands of hosts share a shape: its amounts are formatted once.
+    let shapes = c.nodes.shapes.map(|s| Shape {
+        capacity: quantities(&s.capacity),
+        allocatable: quantities(&s.allocatable),
+        gpu_labels: OnceCell::new(),
+    });
+    let mut roles = c.design.host_roles();
+    let with_roles =
+        |id| Some(Host { roles: std::mem::take(&mut roles[id]), ..host(c, id, &shapes)? });
+    serializer.collect_seq(c.design.hosts.ids().into_iter().filter_map(with_roles))
+}
+
+fn host<'a>(
+    c: &'a Compilation,
+    id: HostId,
+    shapes: &'a Table<NodeShape, Shape>,
+) -> Option<Host<'a>> {
+    let (d, nodes) = (&c.design, &c.nodes);
+    let h = &d.hosts[id];
+    let pool = nodes.pool_of_host[id]?;
+    let Shape { capacity, allocatable, gpu_labels } = &shapes[nodes.shape_of_host[id]?];
+    let gpu_labels = gpu_labels.get_or_init(|| match Gpus::of(d, &d.pools[pool]) {
+        Some(gpus) if gpus.has_discovery() => gpus.discovered_labels(&h.system),
+        _ => Discovered::new(),
+    });
+    Some(Host {
+        name: &h.name,
+        path: h.path(),
+        machine: nodes.shape_of_host[id]?.index(),
+        system: &h.system.name,
+        pool: &d.pools[pool].name,
+        roles: Vec::new(),
+        address: c.topology.node_address(d, id),
+        maintenance: !d.is_in_service(id),
+        rack: h.rack.map(|r| d.racks[r].name.as_str()),
+        bottom_u: c.topology.host_units[id],
+        height_u: h.height,
+        labels: labels(c, id, &d.pools[pool]),
+        taints: nodes.taints[pool].iter().map(taint).collect(),
+        capacity,
+        allocatable,
+        gpu_labels,
+    })
+}
+
+/// The labels that the kubelet and the bundle set on a host.
+fn labels<'a>(
+    c: &'a Compilation,
+    host: HostId,
+    pool: &design::Pool,
+) -> BTreeMap<Cow<'a, str>, Cow<'a, str>> {
+    let kubelet = levels::kubelet_labels(&c.design, pool, host).into_iter();
+    let mut labels: BTreeMap<Cow<str>, Cow<str>> =
+        kubelet.map(|(k, v)| (k.into(), v.into())).into_map();
+    labels.extend(c.nodes.labels[host].iter().map(|(k, v)| (k.into(), v.into())));
+    labels
+}
+
+fn taint(t: &NodeTaint) -> Taint<'_> {
+    Taint { key: &t.key, value: t.value.as_deref(), effect: t.effect }
+}
+
+fn fabric(c: &Compilation, id: FabricId) -> Fabric<'_> {
+    let (f, plan) = (&c.design.fabrics[id], &c.topology.fabrics[id]);
+    let analysis = c.topology.analysis(&c.design, id);
+    let ratio = |r: Rational| Some([r.numer().to_i64()?, r.denom().to_i64()?]);
+    Fabric {
+        name: &f.name,
+        kind: f.word().as_str(),
+        topology: if f.is_planned() { f.topology.word().as_str() } else { "" },
+        planes: f.planes,
+        tiers: tiers(plan),
+        cables: cables(plan),
+        oversubscription: plan.ratio.and_then(ratio).unwrap_or([1, 1]),
+        injection_gbps: plan.injection.into(),
+        max_hops: plan.max_hops,
+        bisection_gbps: plan.bisection.map(Gbps::from),
+        blocked_links: Some(plan.blocked_links).filter(|links| *links > 0),
+        domains: &plan.domains,
+        ports_free: plan.ports_free,
+        taper: plan.taper.and_then(ratio),
+        disjoint_paths: analysis.disjoint_paths,
+        rail_reach: &analysis.rail_reach,
+        single_cable_hosts: analysis.single_cable,
+        loss_of_a_switch: analysis.losses.iter().map(|loss| loss_of(c, loss)).collect(),
+    }
+}
+
+fn tiers(plan: &FabricPlan) -> Vec<TierCount<'_>> {
+    plan.tiers
+        .iter()
+        .map(|(tier, model, switches)| TierCount {
+            tier: tier.as_str(),
+            model: &model.name,
+            switches: *switches,
+        })
+        .collect()
+}
+
+fn cables(plan: &FabricPlan) -> Vec<Cables<'_>> {
+    let kinds = plan.cables.iter();
+    kinds.map(|((from, to, gbps), count)| Cables { from, to, count: *count, gbps: *gbps }).collect()
+}
+
+fn loss_of<'a>(c: &'a Compilation, loss: &analysis::Loss) -> Loss<'a> {
+    Loss {
+        tier: loss.tier.as_str(),
+        switch: &c.topology.switches[loss.switch].name,
+        hosts_cut_off: loss.hosts_cut,
+        gpus_cut_off: loss.gpus_cut,
+        hosts_degraded: loss.hosts_degraded,
+        injection_gbps: loss.injection.into(),
+        bisection_gbps: loss.bisection.map(Gbps::from),
+        switches_that_cut_off: loss.single_points,
+    }
+}
+
+/// Writes one entry per controller. Each inference role and each manifest object has a controller.
+fn workloads<S: Serializer>(c: &&Compilation, serializer: S) -> Result<S::Ok, S::Error> {
+    let workloads = c.design.workloads.iter().zip(&c.nodes.pods);
+    serializer.collect_seq(workloads.flat_map(|(w, shapes)| {
+        let controllers =
+            shapes.chunk_by(|a, b| (a.controller, &a.name) == (b.controller, &b.name));
+        controllers
+            .filter(|shapes| shapes.iter().any(|shape| shape.count > 0))
+            .map(move |shapes| workload(c, w, shapes))
+    }))
+}
+
+/// Builds the entry for the pods of one controller.
+fn workload<'a>(
+    c: &'a Compilation,
+    w: &'a design::Workload,
+    shapes: &'a [PodShape],
+) -> Workload<'a> {
+    Workload {
+        name: &shapes[0].name,
+        kind: w.word().as_str(),
+        namespace: shapes[0].namespace.as_deref().unwrap_or(&w.namespace),
+        object: shapes[0].controller.kind(),
+        queue: w.queue.map(|queue| c.design.queues[queue].name.as_str()),
+        checkpoint: w.checkpoint().map(|config| checkpoint(c, w, config)),
+        pods: shapes.iter().flat_map(|shape| pods(c, w, shape)).collect(),
+    }
+}
+
+fn checkpoint(c: &Compilation, w: &design::Workload, config: &design::Checkpoint) -> Checkpoint {
+    let limit = c.topology.intact(&c.design).checkpoint_path(w).and_then(|path| path.write());
+    let seconds = limit.map(|limit| config.size.value / limit.rate);
+    Checkpoint {
+        every_s: config.every.whole().to_u64(),
+        write_s: seconds.and_then(|seconds| u64::try_from(seconds.ceil().to_integer()).ok()),
+    }
+}
+
+/// Groups the pods of a shape by template. A gang of one pod uses only the first template.
+fn pods<'a>(c: &'a Compilation, w: &design::Workload, shape: &'a PodShape) -> Vec<Pods<'a>> {
+    let (first, rest) = shape.controller.templates();
+    let mut out = match (&shape.template, first) {
+        (Some(name), _) => vec![template(c, w, shape, name, |_| true)],
+        (None, None) => vec![template(c, w, shape, rest.unwrap_or(&shape.name), |_| true)],
+        (None, Some(first)) => {
+            let rest = rest.unwrap_or(&shape.name);
+            vec![
+                template(c, w, shape, first, |pod| pod % shape.gang == 0),
+                template(c, w, shape, rest, |pod| pod % shape.gang != 0),
+            ]
+        }
+    };
+    out.retain(|pods| pods.count > 0);
+    out
+}
+
+/// Builds the entry for one template. `includes` selects the template's pods by index.
+fn template<'a>(
+    c: &'a Compilation,
+    workload: &design::Workload,
+    shape: &'a PodShape,
+    name: &'a str,
+    includes: impl Fn(usize) -> bool,
+) -> Pods<'a> {
+    let name_of = |host: &HostId| c.design.hosts[*host].name.as_str();
+    let (claims, requests) = amounts(&c.design, workload, shape);
+    let placed = shape.placed.iter().enumerate().filter(|(pod, _)| includes(*pod));
+    Pods {
+        template: name,
+        count: (0..shape.count).filter(|pod| includes(*pod)).count(),
+        requests,
+        claims,
+        candidates: shape.candidates.iter().map(name_of).collect(),
+        placed: placed.map(|(_, host)| name_of(host)).collect(),
+    }
+}
+
+/// Splits a pod's resources into DRA claims and ordinary requests.
+fn amounts(d: &Design, workload: &design::Workload, shape: &PodShape) -> (Amounts, Amounts) {
+    let pool = d.pool_of(workload).map(|id| &d.pools[id]);
+    let claimed = |name: &String| pool.is_some_and(|pool| by_claim(d, pool, name));
+    let mut amounts = quantities(&shape.requests);
+    if shape.thousandths > 0 {
+        let cores = shape.requests.get("cpu").copied().unwrap_or(0);
+        amounts.insert("cpu".into(), format!("{}m", cores * 1000 + shape.thousandths));
+    }
+    amounts.into_iter().partition(|(name, _)| claimed(name))
+}
+
+/// Published minimum bus bandwidth of a single-host all-reduce: GPU model, GPU count, GB/s and
+/// citation. Source: github.com/Azure/azurehpc-health-checks, conf/nd96isr_h100_v5.conf.
+pub(crate) const ALL_REDUCE: &[(&str, usize, f64, &str)] =
+    &[("h100_sxm", 8, 460.0, "Azure node health checks: H100 x8 floor 460 GB/s, 16 GiB, NVLS")];
+
+/// The thresholds for acceptance tests. They come from published results, not calculations.
+fn expected(c: &Compilation) -> Vec<Expected<'_>> {
+    let d = &c.design;
+    let fabrics = d.fabrics.iter().zip(&c.topology.fabrics).filter(|(f, _)| f.is_training());
+    let mut out: Vec<Expected> = d.pools.iter().filter_map(|pool| all_reduce(d, pool)).collect();
+    out.extend(fabrics.filter_map(|(f, plan)| Some(port_bandwidth(&f.name, plan.host_gbps()?))));
+    if d.control_plane.as_ref().is_some_and(|c| !c.managed) {
+        out.push(FSYNC);
+    }
+    out
+}
+
+/// The all-reduce threshold for a pool's hosts, if one is published.
+fn all_reduce<'a>(d: &Design, pool: &'a design::Pool) -> Option<Expected<'a>> {
+    pool.gpu.as_ref()?;
+    let system = &d.hosts[*pool.hosts.first()?].system;
+    let model = system.gpu_model()?;
+    let (.., floor, source) = ALL_REDUCE
+        .iter()
+        .find(|(gpu, count, ..)| model.name == *gpu && system.gpus().count() == *count)?;
+    Some(Expected {
+        test: "nccl_all_reduce",
+        scope: "host",
+        target: &pool.name,
+        value: Number::Decimal(*floor),
+        unit: "GB/s",
+        bound: "min",
+        tolerance: 0.05,
+        source,
+    })
+}
+
+fn port_bandwidth(fabric: &str, gbps: u64) -> Expected<'_> {
+    Expected {
+        test: "ib_write_bw",
+        scope: "port",
+        target: fabric,
+        value: Number::Whole(gbps),
+        unit: "Gb/s",
+        bound: "min",
+        tolerance: 0.1,
+        source: "NVIDIA ngc_multinode_perf: pass at 90 % of the port's rate",
+    }
+}
+
+const FSYNC: Expected = Expected {
+    test: "etcd_fsync_p99",
+    scope: "host",
+    target: "control-plane",
+    value: Number::Decimal(10.0),
+    unit: "ms",
+    bound: "max",
+    tolerance: 0.0,
+    source: "etcd documentation: wal_fsync p99 below 10 ms",
+};

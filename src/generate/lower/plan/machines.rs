@@ -1,0 +1,51 @@
+//! The part of `plan.json` that describes the hardware and the GPU driver of the nodes.
+
+use serde::{Deserialize, Serialize};
+
+use crate::generate::Compilation;
+use crate::language::design::parts::ServerParts;
+use crate::language::design::{Design, Existing, GpuVendor, Pool};
+
+/// What the nodes of one pool and system have in common.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Machine {
+    #[serde(flatten)]
+    pub parts: ServerParts,
+    /// The version of the GPU driver, if the user installs it on the hosts.
+    pub host_driver: Option<String>,
+    /// The interfaces of the BMC, which no host file configures.
+    pub bmc: Vec<String>,
+}
+
+/// One entry per node shape. A host's `machine` is an index into this list.
+pub(super) fn all(c: &Compilation) -> Vec<Machine> {
+    let mut machines = Vec::new();
+    for (id, host) in c.design.hosts.with_ids() {
+        // Shapes are numbered in the order of their first hosts.
+        let is_new = c.nodes.shape_of_host[id].is_some_and(|shape| shape.index() == machines.len());
+        let Some(pool) = c.nodes.pool_of_host[id].filter(|_| is_new) else { continue };
+
+        let ports = host.system.nics().filter(|(.., nic)| nic.is_management());
+        machines.push(Machine {
+            parts: ServerParts::of(&host.system),
+            host_driver: host_driver(&c.design, &c.design.pools[pool]),
+            bmc: ports
+                .map(|(_, device, nic)| nic.interfaces.first().cloned().unwrap_or(device.flat()))
+                .collect(),
+        });
+    }
+    machines
+}
+
+fn host_driver(design: &Design, pool: &Pool) -> Option<String> {
+    let cluster = &design.cluster;
+    let is_from_user = match design.gpu_vendor(pool) {
+        _ if cluster.distribution.brings_gpu_driver() || pool.passes_gpus() => false,
+        _ if cluster.host_gpu_driver => true,
+        _ if cluster.has(Existing::GpuOperator) => false,
+        GpuVendor::Nvidia => false,
+        GpuVendor::Amd => cluster.mirror.is_none(),
+        GpuVendor::Intel => true,
+    };
+    Some(pool.gpu.as_ref().filter(|_| is_from_user)?.driver.clone())
+}

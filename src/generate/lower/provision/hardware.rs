@@ -1,0 +1,179 @@
+//! The hardware that the preflight playbook expects on each host.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use super::super::Artifacts;
+use super::super::hosts::kubelet::Kubelet;
+use crate::generate::Compilation;
+use crate::generate::lower::plan::rails::PlannedPort;
+use crate::language::design::devices::Ports;
+use crate::language::design::{
+    DeviceKind, Existing, GpuVendor, HostId, Manager, NumaPolicy, Pool, PoolId,
+};
+use crate::plan::topology::host::cpus;
+
+#[derive(Debug, Serialize)]
+pub(super) struct Hardware {
+    architecture: &'static str,
+    threads: i64,
+    /// The kubelet's `reservedSystemCPUs`, which must be whole cores.
+    reserved_cpus: String,
+    /// The bytes of memory that the capacity checks assume.
+    memory: i128,
+    numa_nodes: i64,
+    /// Whether the kubelet's settings depend on the NUMA nodes.
+    uses_numa: bool,
+    /// The CPU list of each NUMA node, if the kubelet's settings depend on them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    numa_cpus: Option<Vec<String>>,
+    cpuless_numa_nodes: i64,
+    has_topology_policy: bool,
+    /// The number of PCIe devices of each port that has several, by its interface.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    split_ports: BTreeMap<String, i64>,
+    /// The number of GPUs on the PCI bus.
+    gpus: usize,
+    gpu_vendor: &'static str,
+    gpu_driver: Option<GpuDriver>,
+    disks: Vec<Disks>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    rails: Vec<PlannedPort>,
+    /// The InfiniBand ports with a host address, which look like Ethernet ports in netplan.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    infiniband_interfaces: Vec<String>,
+    /// Vendor programs that the boot scripts call.
+    programs: &'static [&'static str],
+}
+
+#[derive(Debug, Serialize)]
+struct GpuDriver {
+    module: &'static str,
+    version: String,
+    /// Whether the host must provide the driver, because no operator installs it.
+    from_host: bool,
+    /// Whether the operator has a driver for the design's operating system.
+    has_image: bool,
+    /// All systems for which it has one. Preflight looks up the host's real system.
+    systems: Vec<&'static str>,
+}
+
+#[derive(Debug, Serialize)]
+struct Disks {
+    name: String,
+    bus: crate::language::design::DiskInterface,
+    bytes: i128,
+    count: usize,
+    /// Whether etcd or a storage backend uses the disks.
+    required: bool,
+}
+
+pub(super) fn of_pools(
+    c: &Compilation,
+    artifacts: &Artifacts,
+) -> BTreeMap<String, BTreeMap<String, Hardware>> {
+    let mut pools: BTreeMap<String, BTreeMap<String, Hardware>> = BTreeMap::new();
+    for (id, pool) in c.design.pools.with_ids() {
+        let systems = pools.entry(pool.name.clone()).or_default();
+        for host in &pool.hosts {
+            let name = &c.design.hosts[*host].system.name;
+            if !systems.contains_key(name) {
+                systems.insert(name.clone(), of_host(c, id, *host, artifacts));
+            }
+        }
+    }
+    pools
+}
+
+fn of_host(c: &Compilation, id: PoolId, host: HostId, artifacts: &Artifacts) -> Hardware {
+    let (pool, system) = (&c.design.pools[id], &c.design.hosts[host].system);
+    let [reserved_cpus, _] = Kubelet::of(c, id).cpu_sets();
+    let has_roce = artifacts.files.contains_key(&format!("hosts/{}/roce.sh", pool.name));
+    Hardware {
+        architecture: system.architecture().as_str(),
+        threads: system.threads(),
+        reserved_cpus: if pool.cpu_manager == Manager::Static { reserved_cpus } else { "".into() },
+        memory: system.usable_memory.map_or(0, |memory| memory.whole()),
+        numa_nodes: system.numa_nodes(),
+        uses_numa: pool.numa_policy != NumaPolicy::None || pool.memory_manager == Manager::Static,
+        numa_cpus: (pool.cpu_manager == Manager::Static)
+            .then(|| cpus::by_numa_node(system).iter().map(cpus::list).collect()),
+        cpuless_numa_nodes: system.cpuless_numa_nodes,
+        has_topology_policy: pool.numa_policy != NumaPolicy::None,
+        split_ports: split_ports(system),
+        gpus: system.gpus().count(),
+        gpu_vendor: match c.design.gpu_vendor(pool) {
+            GpuVendor::Nvidia => "0x10de",
+            GpuVendor::Amd => "0x1002",
+            GpuVendor::Intel => "0x1da3",
+        },
+        gpu_driver: gpu_driver(c, pool),
+        disks: disks(c, host),
+        infiniband_interfaces: infiniband_interfaces(c, host),
+        rails: Ports::each(&c.design, pool)
+            .find(|ports| ports.layout.hosts.contains(&host))
+            .map_or_else(Vec::new, |ports| PlannedPort::all(&c.design, ports)),
+        programs: if has_roce { &["mlnx_qos", "cma_roce_tos"] } else { &[] },
+    }
+}
+
+fn split_ports(system: &crate::language::design::System) -> BTreeMap<String, i64> {
+    let mut all = BTreeMap::new();
+    for (.., nic) in system.nics() {
+        if let Some(pcie) = nic.pcie.filter(|own| own.devices > 1) {
+            all.extend(nic.interfaces.iter().map(|name| (name.clone(), pcie.devices)));
+        }
+    }
+    all
+}
+
+/// `None` if the bundle neither installs nor needs a driver on the host.
+fn gpu_driver(c: &Compilation, pool: &Pool) -> Option<GpuDriver> {
+    let cluster = &c.design.cluster;
+    let is_unknown = cluster.has(Existing::GpuOperator) && !cluster.host_gpu_driver;
+    let gpu = pool.gpu.as_ref().filter(|_| !pool.passes_gpus() && !is_unknown)?;
+    let (module, has_operator) = match c.design.gpu_vendor(pool) {
+        GpuVendor::Nvidia => ("nvidia", true),
+        GpuVendor::Amd => ("amdgpu", cluster.mirror.is_some()),
+        GpuVendor::Intel => return None,
+    };
+    let systems = c.design.gpu_vendor(pool).systems_with_driver(&gpu.driver);
+    Some(GpuDriver {
+        module,
+        version: gpu.driver.clone(),
+        from_host: cluster.host_gpu_driver || !has_operator,
+        has_image: cluster.os.image_suffix().is_none_or(|suffix| systems.contains(&suffix)),
+        systems,
+    })
+}
+
+fn disks(c: &Compilation, host: HostId) -> Vec<Disks> {
+    let used = c.design.taken_disks(host);
+    let devices = &c.design.hosts[host].system.devices;
+    let groups = devices.chunk_by(|a, b| a.name == b.name).filter_map(|group| {
+        let DeviceKind::Disk(disk) = &group[0].kind else { return None };
+        let name = group[0].name.clone();
+        let required = used.contains(&name.as_str());
+        Some(Disks {
+            name,
+            bus: disk.interface,
+            bytes: disk.capacity.whole(),
+            count: group.len(),
+            required,
+        })
+    });
+    // Required disks are matched first, because the boot disk can have the same size.
+    let (required, others): (Vec<_>, Vec<_>) = groups.partition(|disks| disks.required);
+    required.into_iter().chain(others).collect()
+}
+
+fn infiniband_interfaces(c: &Compilation, host: HostId) -> Vec<String> {
+    let mut names = Vec::new();
+    for address in c.topology.addresses_of_host(host) {
+        if c.design.fabrics[c.design.networks[address.network].fabric].is_infiniband() {
+            names.push(address.interface.clone());
+        }
+    }
+    names
+}

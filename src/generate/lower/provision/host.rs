@@ -1,0 +1,228 @@
+//! The distribution-independent files and steps of the install plan.
+
+use std::collections::BTreeSet;
+
+use super::super::control_plane::{Files, etcd};
+use super::super::hosts::{self, HostFile, Target};
+use super::{ALL, Builder, Disruption, Phase, SERVERS, Step};
+use crate::language::design::{Distribution, Family, Pool, Provisioner, Vip};
+use crate::support::base::escape::shell_word;
+
+/// Where the playbook stages a host's netplan or nmstate document.
+pub(super) const NETWORK: &str = "/etc/aic/network.yaml";
+
+/// The step that activates a changed file, by a part of the file's path.
+const ACTIVATIONS: [(&str, &str); 7] = [
+    ("/etc/sysctl.d/", "sysctl"),
+    ("/etc/modprobe.d/", "initramfs"),
+    ("/etc/modules-load.d/", "initramfs"),
+    ("/etc/systemd/timesyncd.conf", "time"),
+    ("/etc/chrony.conf", "time"),
+    ("/etc/systemd/logind.conf", "logind"),
+    (".service.d/", "runtime"),
+];
+
+pub(super) fn add(builder: &mut Builder) {
+    // Ignition has already configured a Flatcar host.
+    if builder.c.design.cluster.os.family() != Family::Flatcar {
+        let scripts = add_files(builder);
+        add_steps(builder);
+        scripts.into_iter().for_each(|step| builder.step(step));
+    }
+}
+
+/// Returns the steps that run the pools' scripts and start their services.
+fn add_files(builder: &mut Builder) -> Vec<Step> {
+    let mut steps: Vec<Step> = Vec::new();
+    builder.script("aic-network", include_str!("scripts/aic-network.sh"));
+    builder.pool_file("kernel-cmdline", "/etc/aic/kernel-cmdline", ALL, "kernel");
+    builder.pool_file("netplan.yaml", NETWORK, ALL, "network");
+    builder.pool_file("nmstate.yaml", NETWORK, ALL, "network");
+    builder.pool_file("logind.conf", hosts::LOGIND, ALL, "logind");
+    for pool in builder.pools() {
+        for HostFile { name, target, .. } in hosts::files(builder.c, pool, builder.units) {
+            let script = name.trim_end_matches(".sh");
+            let program = format!("/opt/aic/bin/{script}");
+            let service = |unit: &str| {
+                Step::new(script, format!("Start {unit}"), format!("aic-host service {unit}"))
+            };
+            let (path, step) = match target {
+                Target::At(path) if name == "cni-dhcp.service" => (path, Some(service(&name))),
+                Target::At(path) => (path, None),
+                // The step that installs packages covers this script.
+                Target::Once if name == "packages.sh" => continue,
+                Target::Once => {
+                    (program.clone(), Some(Step::new(script, format!("Run {name}"), program)))
+                }
+                Target::Boot => {
+                    let mut step = service(&format!("aic-boot@{script}.service"));
+                    // This script has no settings, so a new version can wait for the next boot.
+                    if script == "peers" {
+                        step = step.checked();
+                    }
+                    (program, Some(step.disrupts(Disruption::Drain)))
+                }
+            };
+            let by_path = ACTIVATIONS.iter().find(|(part, _)| path.contains(part));
+            let activation = step.as_ref().map_or(by_path.map_or("", |row| row.1), |_| script);
+            builder.file(&format!("hosts/{}/{name}", pool.name), &path, ALL, activation);
+            steps.extend(step.map(|step| Step { pool: Some(pool.name.clone()), ..step }));
+        }
+    }
+    if steps.iter().any(|step| step.run.contains("aic-boot@")) {
+        builder.artifacts.text("hosts/aic-boot.service", include_str!("scripts/aic-boot.service"));
+        builder.file("hosts/aic-boot.service", "/etc/systemd/system/aic-boot@.service", ALL, "");
+    }
+    steps
+}
+
+fn add_steps(builder: &mut Builder) {
+    let design = &builder.c.design;
+    let is_rhel = design.cluster.os.family() == Family::Rhel;
+    builder.step(Step::new("hostname", "Set the host name", "aic-host hostname").checked());
+    if design.cluster.distribution == Distribution::Kubeadm {
+        builder.step(Step::new("swap", "Disable swap", "aic-host swap").checked());
+    }
+    let lists: Vec<_> = builder.pools().map(|pool| (&pool.name, packages(builder, pool))).collect();
+    builder.pool_step(|pool| {
+        Some(install("packages", &lists.iter().find(|(name, _)| **name == pool.name)?.1))
+    });
+    for (name, title) in
+        BTreeSet::from_iter(design.storages.iter().filter_map(|s| s.driver().service))
+    {
+        let step = Step::new(name, title, format!("aic-host service {name}"));
+        builder.step(step.unless(format!("systemctl is-enabled --quiet {name}")));
+    }
+    let mut checked = |name: &str, title: &str, arguments: &str| {
+        let run = format!("aic-host {name} {arguments}");
+        builder.step(Step::new(name, title, run.trim_end()).checked());
+    };
+    let rules = super::firewall::rules(design).join(" ");
+    checked("firewall", "Open the ports in ufw or firewalld", &rules);
+    checked("network-manager", "Keep NetworkManager away from the pod network", "");
+    if design.storages.iter().any(|storage| storage.driver().excludes_multipath) {
+        checked("multipath", "Keep multipathd away from volumes", "");
+    }
+    let (time, initramfs) = match is_rhel {
+        true => ("chronyd", "dracut --force"),
+        false => ("systemd-timesyncd", "update-initramfs -u"),
+    };
+    let steps = [
+        Step::new("sysctl", "Apply kernel parameters", "systemctl restart systemd-sysctl"),
+        Step::new("time", "Restart time synchronization", format!("aic-host service {time}")),
+        Step::new("logind", "Reload logind", "systemctl kill --signal=HUP systemd-logind"),
+        Step::new("initramfs", "Rebuild the initramfs", initramfs).disrupts(Disruption::Reboot),
+        Step::new("kernel", "Set the kernel arguments", "aic-host kernel-args")
+            .disrupts(Disruption::Reboot),
+        Step::new("network", "Install the network configuration", "aic-host network")
+            .disrupts(Disruption::Reboot),
+    ];
+    steps.into_iter().for_each(|step| builder.activation(step));
+}
+
+pub(super) fn install(name: &str, packages: &BTreeSet<String>) -> Step {
+    let words: Vec<_> = packages.iter().map(|package| shell_word(package)).collect();
+    Step::new(name, "Install packages", format!("aic-host packages {}", words.join(" "))).checked()
+}
+
+/// The packages that a pool's scripts and storage drivers need.
+fn packages(builder: &Builder, pool: &Pool) -> BTreeSet<String> {
+    let design = &builder.c.design;
+    let has_local_disks = design.storages.iter().any(|storage| {
+        storage.local().is_some() && pool.hosts.iter().any(|host| storage.hosts().contains(host))
+    });
+    let has_etcd = crate::generate::lower::acceptance::etcd_hosts(design)
+        .iter()
+        .any(|id| pool.hosts.contains(id));
+    let is_cabled = |is_infiniband: bool| {
+        design.fabrics.with_ids().any(|(id, fabric)| {
+            let is_attached = |host: &_| !builder.c.topology.ports_of_host(id, *host).is_empty();
+            fabric.is_infiniband() == is_infiniband
+                && !fabric.existing
+                && !fabric.management
+                && pool.unlike_hosts().iter().any(is_attached)
+        })
+    };
+    // Whether the packages are needed, their Debian names and their RHEL names.
+    let rows = [
+        (
+            true,
+            "ca-certificates curl iptables procps",
+            "curl diffutils iptables nmstate procps-ng tar",
+        ),
+        (!design.cluster.ntp.is_empty(), "systemd-timesyncd", "chrony"),
+        (has_local_disks, "lvm2 xfsprogs", "lvm2 xfsprogs"),
+        (!design.storage_modules().is_empty(), "nvme-cli", "nvme-cli"),
+        (design.storage_modules().contains(&"nvme_rdma"), "rdma-core", "rdma-core"),
+        // The acceptance tests need the next three.
+        (has_etcd, "fio", "fio"),
+        (is_cabled(true), "infiniband-diags", "infiniband-diags"),
+        (is_cabled(false), "lldpd", "lldpd"),
+        (pool.rdma.is_some(), "pciutils rdma-core", "pciutils rdma-core"),
+    ];
+    let is_rhel = design.cluster.os.family() == Family::Rhel;
+    let needed = rows.into_iter().filter(|row| row.0).map(|(_, debian, rhel)| [debian, rhel]);
+    // The hosts mount an existing directory of VAST themselves.
+    let on_vast = design.volumes.iter().any(|own| {
+        own.existing.is_some()
+            && design.storages[own.storage].word() == crate::language::design::StorageWord::Vast
+    });
+    let lists = needed
+        .chain(on_vast.then_some(crate::language::design::drivers::NFS.packages))
+        .chain(design.storages.iter().map(|storage| storage.driver().packages));
+    let names = lists.flat_map(|list| list[usize::from(is_rhel)].split_whitespace());
+    names.map(str::to_owned).chain(pool.packages.iter().cloned()).collect()
+}
+
+/// Adds keepalived and the etcd disk, whose systemd unit is `mount`.
+pub(super) fn add_control_plane(builder: &mut Builder, mount: &str) {
+    let Some(files) = Files::of(builder.c) else { return };
+    if etcd::is_external(&files) {
+        builder.plan.server_prerequisites = etcd::CLIENT_TLS_FILES.map(Into::into).into();
+    }
+    if builder.has("control-plane/keepalived.conf") {
+        builder.vip_files(Vip::Keepalived, "/etc/keepalived/keepalived.conf", "keepalived");
+        let script = "/etc/keepalived/check-apiserver.sh";
+        builder.file("control-plane/check-apiserver.sh", script, SERVERS, "keepalived");
+        builder.step(install("keepalived-package", &["keepalived".into()].into()).on(SERVERS));
+        let step = Step::new("keepalived", "Start keepalived", "aic-host service keepalived");
+        builder.step(step.on(SERVERS));
+    }
+    let design = &builder.c.design;
+    let groups = design.etcd_disks();
+    let source = format!("control-plane/{mount}");
+    if !groups.is_empty() && builder.has(&source) && !etcd::is_external(&files) {
+        // systemd would mount a known unit below the older mount of a k3s or RKE2 host.
+        let directory = if mount.contains("rancher") { "/etc/aic" } else { "/etc/systemd/system" };
+        builder.file(&source, &format!("{directory}/{mount}"), SERVERS, "");
+        for group in &groups {
+            let run = format!("aic-host etcd-disk {mount} {}", group.facts.bytes);
+            let mut step = Step::new("etcd-disk", "Mount the etcd disk", run).checked().on(SERVERS);
+            if groups.len() > 1 {
+                step.hosts = group.hosts.iter().map(|id| design.hosts[*id].name.clone()).collect();
+            }
+            builder.step(step);
+        }
+    }
+}
+
+/// Adds the steps that delete the data of each storage on the hosts.
+pub(super) fn add_erasure(builder: &mut Builder) {
+    for storage in &builder.c.design.storages {
+        let name = &storage.name;
+        let run = match (storage.folder(), storage.local(), storage.ceph()) {
+            (Some(path), ..) => format!("aic-host erase {}", shell_word(&path)),
+            (_, Some(local), _) if local.provisioner == Provisioner::Static => {
+                let path = format!("/mnt/aic/{name}");
+                format!("aic-host erase {path} {path}-[0-9] {path}-[0-9][0-9]")
+            }
+            (_, Some(_), _) => format!("aic-host erase-volume-group {name}"),
+            (.., Some(ceph)) => format!("aic-host erase-osds {}", ceph.disks),
+            _ => continue,
+        };
+        let title = format!("Delete the data of storage `{name}`");
+        let hosts =
+            storage.hosts().iter().map(|id| builder.c.design.hosts[*id].name.clone()).collect();
+        builder.step(Step { hosts, ..Step::new("erase", title, run).during(Phase::Erase) });
+    }
+}

@@ -1,0 +1,163 @@
+//! Finds what an object needs: the objects that it names, and the policies that let its pods talk.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use super::object::Document;
+use super::{Artifacts, Content};
+use crate::k8s::manifests::references::{self, Target};
+use crate::k8s::manifests::tree::Tree;
+use crate::k8s::manifests::{bundled, selectors, templates};
+use crate::support::base::bundle_path::BundlePath;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Reference<'a> {
+    pub kind: &'a str,
+    /// `None` for a cluster-wide object.
+    pub namespace: Option<&'a str>,
+    pub name: &'a str,
+}
+
+impl<'a> Reference<'a> {
+    /// The reference that names `object`.
+    pub fn to(object: &'a Value) -> Option<Self> {
+        let name = object["metadata"]["name"].as_str()?;
+
+        // A network operator creates the attachment that pods name.
+        if let Some(namespace) = object["spec"]["networkNamespace"].as_str() {
+            return Some(Self { kind: ATTACHMENT, namespace: Some(namespace), name });
+        }
+        let namespace = object["metadata"]["namespace"].as_str();
+        // NVIDIA's DRA driver creates the template that the pods of a ComputeDomain name.
+        if let Some(name) = object["spec"]["channel"]["resourceClaimTemplate"]["name"].as_str() {
+            return Some(Self { kind: "ResourceClaimTemplate", namespace, name });
+        }
+        Some(Self { kind: object["kind"].as_str()?, namespace, name })
+    }
+}
+
+const ATTACHMENT: &str = "NetworkAttachmentDefinition";
+
+/// The references of an object, including its namespace.
+pub(crate) fn of(object: &Value) -> BTreeSet<Reference<'_>> {
+    let own = object["metadata"]["namespace"].as_str();
+    let mut found =
+        BTreeSet::from_iter(own.map(|name| Reference { kind: "Namespace", namespace: None, name }));
+
+    for Target { kind, namespace, name, .. } in references::find(object, own) {
+        found.insert(Reference { kind, namespace, name: name.string() });
+    }
+    for pod in templates::all(object) {
+        let networks = pod["metadata"]["annotations"].string_of("k8s.v1.cni.cncf.io/networks");
+        for (namespace, name) in networks.split(", ").filter_map(|entry| entry.split_once('/')) {
+            found.insert(Reference { kind: ATTACHMENT, namespace: Some(namespace), name });
+        }
+    }
+    found
+}
+
+impl Artifacts {
+    /// The documents of all files whose path starts with `prefix`, each with its path.
+    pub(crate) fn documents_under(&self, prefix: &str) -> Vec<(&str, &Document)> {
+        let mut all = Vec::new();
+        for (path, content) in &self.files {
+            if let Content::Documents(documents) = content
+                && path.starts_with(prefix)
+            {
+                all.extend(documents.iter().map(|document| (path.as_str(), document)));
+            }
+        }
+        all
+    }
+
+    /// The names of the objects of a kind that any document refers to.
+    pub(crate) fn referenced_names(&self, kind: &str) -> BTreeSet<String> {
+        let mut names = BTreeSet::new();
+        for (_, document) in self.documents_under("") {
+            for reference in of(&document.value) {
+                if reference.kind == kind {
+                    names.insert(reference.name.to_owned());
+                }
+            }
+        }
+        names
+    }
+
+    /// The objects of the users' manifests, as a cluster receives them.
+    pub(crate) fn users_objects(&self) -> Vec<bundled::Object> {
+        let files = |path: &str| {
+            Ok(match self.files.get(path) {
+                Some(Content::Text(text)) => Some(text.clone()),
+                // A kustomization and a patch have one document.
+                Some(Content::Documents(documents)) => documents.first().map(super::yaml::document),
+                _ => None,
+            })
+        };
+
+        let mut objects = Vec::new();
+        for (path, content) in &self.files {
+            if matches!(content, Content::Text(_)) && BundlePath(path).workload().is_some() {
+                // An invalid manifest is an error of the design.
+                objects.extend(bundled::read(&files, path).unwrap_or_default());
+            }
+        }
+        objects
+    }
+
+    /// The users' objects and all generated ones.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn all_objects(&self) -> Vec<bundled::Object> {
+        let mut objects = self.users_objects();
+        for (path, document) in self.documents_under("") {
+            if Reference::to(&document.value).is_some() {
+                let value = document.value.clone().into();
+                objects.push(bundled::Object {
+                    file: path.into(),
+                    index: 0,
+                    value,
+                    written_id: None,
+                });
+            }
+        }
+        objects
+    }
+}
+
+/// The positions of the `candidates` that `objects` need, also indirectly.
+#[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only commands select objects"))]
+pub(crate) fn needed<'a>(mut objects: Vec<&'a Value>, candidates: &[&'a Value]) -> Vec<usize> {
+    let mut by_name = BTreeMap::new();
+    let mut policies = Vec::new();
+    for (at, candidate) in candidates.iter().enumerate() {
+        if candidate.string_of("kind").ends_with("NetworkPolicy") {
+            policies.push(at);
+        } else if let Some(reference) = Reference::to(candidate) {
+            by_name.entry(reference).or_insert(at);
+        }
+    }
+
+    let mut found = Vec::new();
+    while let Some(object) = objects.pop() {
+        let named = Vec::from_iter(of(object).iter().filter_map(|name| by_name.remove(name)));
+        objects.extend(named.iter().map(|at| candidates[*at]));
+        found.extend(named);
+        found.extend(policies.extract_if(.., |at| admits_traffic(candidates[*at], object)));
+    }
+    found.sort_unstable();
+    found
+}
+
+/// Whether a policy allows some traffic for the pods of an object.
+fn admits_traffic(policy: &Value, object: &Value) -> bool {
+    let spec = &policy["spec"];
+    let has_rules = spec["ingress"].items().chain(spec["egress"].items()).next().is_some();
+    if !has_rules || policy["metadata"]["namespace"] != object["metadata"]["namespace"] {
+        return false;
+    }
+
+    let selector = spec.get("podSelector").unwrap_or(&spec["endpointSelector"]);
+    templates::all(object)
+        .iter()
+        .any(|pod| selectors::selects(selector, |key| pod["metadata"]["labels"][key].as_str()))
+}

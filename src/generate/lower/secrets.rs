@@ -1,0 +1,152 @@
+//! The Secrets and ConfigMaps that the bundle refers to, and that only the user can create.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::generate::Compilation;
+use crate::language::design::{Auth, Design, GATEWAYS, GatewayController, Issuer, Route, Workload};
+
+/// What waits for a missing object.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Use {
+    Certificate,
+    Login,
+    Pod,
+    /// The pods of a storage driver or of Alertmanager.
+    Addon,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Required {
+    /// The instruction for the README.
+    purpose: String,
+    pub usage: Use,
+    /// The arguments of `kubectl create` before the name.
+    pub kind: &'static str,
+    pub namespace: String,
+    pub name: String,
+    options: String,
+}
+
+impl Required {
+    pub fn command(&self) -> String {
+        let Self { kind, name, namespace, options, .. } = self;
+        format!("kubectl create {kind} {name} -n {namespace} {options}")
+    }
+
+    pub fn sentence(&self) -> String {
+        format!("{}: `{}`", self.purpose, self.command())
+    }
+}
+
+pub(super) fn required(c: &Compilation) -> Vec<Required> {
+    let design = &c.design;
+    let of_addons = of_storages(design).chain(of_alerts(design));
+    of_routes(design).into_iter().chain(of_workloads(design)).chain(of_addons).collect()
+}
+
+fn of_alerts(design: &Design) -> Option<Required> {
+    let cluster = &design.cluster;
+    let alerts = cluster
+        .alerts
+        .as_ref()
+        .filter(|_| !cluster.has(crate::language::design::Existing::Prometheus))?;
+    Some(Required {
+        purpose: String::new(),
+        usage: Use::Addon,
+        kind: "secret generic",
+        namespace: cluster.monitoring().into(),
+        name: alerts.secret.clone(),
+        options: format!("--from-file={}=FILE", alerts.key),
+    })
+}
+
+/// Markdown list items for the README of the bundle.
+pub fn prerequisites(design: &Design) -> String {
+    of_workloads(design).iter().map(|entry| format!("- {}.\n", entry.sentence())).collect()
+}
+
+pub(super) fn of_routes(design: &Design) -> BTreeSet<Required> {
+    let routes = design.routes();
+    routes.iter().flat_map(|route| [credentials(route), certificate(route)]).flatten().collect()
+}
+
+fn credentials(route: &Route) -> Option<Required> {
+    let entry = match (route.port.auth, route.gateway.controller) {
+        (Auth::Keys, _) => "first=\"$KEY\"",
+        (_, GatewayController::Agentgateway) => ".htaccess=\"$(htpasswd -nB \"$USER\")\"",
+        _ => "auth=\"$(htpasswd -nB \"$USER\")\"",
+    };
+    let Workload { name, namespace, .. } = route.workload;
+    Some(Required {
+        purpose: format!("Create the client credentials for `{name}` before you apply its route"),
+        usage: Use::Login,
+        kind: "secret generic",
+        namespace: namespace.clone(),
+        name: route.secret()?,
+        options: format!("--from-literal={entry}"),
+    })
+}
+
+fn certificate(route: &Route) -> Option<Required> {
+    let gateway = route.gateway;
+    let is_own = gateway.controller != GatewayController::Site;
+    let (kind, secret, namespace) = match &gateway.certificate.as_ref().filter(|_| is_own)?.issuer {
+        Issuer::Acme { .. } => return None,
+        Issuer::Ca { secret } => ("CA", secret, "cert-manager"),
+        Issuer::Secret { secret } if gateway.controller.reads_ingresses() => {
+            ("certificate", secret, &*route.workload.namespace)
+        }
+        Issuer::Secret { secret } => ("certificate", secret, GATEWAYS),
+    };
+    Some(Required {
+        purpose: format!("Create the {kind} Secret for gateway `{}`", gateway.name),
+        usage: Use::Certificate,
+        kind: "secret tls",
+        namespace: namespace.into(),
+        name: secret.clone(),
+        options: "--cert=tls.crt --key=tls.key".into(),
+    })
+}
+
+fn of_workloads(design: &Design) -> Vec<Required> {
+    let mut objects: BTreeMap<_, BTreeSet<String>> = BTreeMap::new();
+    for workload in &design.workloads {
+        for name in &workload.pull_secrets {
+            objects.insert(
+                ("secret docker-registry", name, &workload.namespace),
+                ["--from-file=.dockerconfigjson=FILE".into()].into(),
+            );
+        }
+        for (is_secret, data) in workload.data_refs() {
+            let kind = if is_secret { "secret generic" } else { "configmap" };
+            let options = objects.entry((kind, &data.name, &workload.namespace)).or_default();
+            options.extend(data.env.values().map(|key| format!("--from-file={key}=FILE")));
+            options.extend(data.env.is_empty().then(|| "--from-file=DIRECTORY".into()));
+        }
+    }
+    let objects = objects.into_iter();
+    Vec::from_iter(objects.map(|((kind, name, namespace), options)| Required {
+        purpose: format!("Create `{name}` before you apply the workloads"),
+        usage: Use::Pod,
+        kind,
+        namespace: namespace.clone(),
+        name: name.clone(),
+        options: Vec::from_iter(options).join(" "),
+    }))
+}
+
+fn of_storages(design: &Design) -> impl Iterator<Item = Required> {
+    design.storages.iter().filter_map(|storage| {
+        let driver = storage.driver();
+        let is_installed = !design.cluster.distribution.packages_driver(driver.word);
+        let (secret, chart) = driver.secret.as_ref().zip(driver.chart).filter(|_| is_installed)?;
+        Some(Required {
+            purpose: String::new(),
+            usage: Use::Addon,
+            kind: "secret generic",
+            namespace: chart.namespace.into(),
+            name: secret.name.unwrap_or(&storage.name).into(),
+            options: format!("... # with {}", secret.contents),
+        })
+    })
+}

@@ -1,0 +1,231 @@
+//! The features whose output no test gives to the real program. docs/support.md has the same table.
+
+use std::fmt::Write as _;
+
+use super::Artifacts;
+use crate::language::design::Distribution::{
+    self, Aks, Eks, Gke, K3s, Kubeadm, Openshift, Rke2, Talos,
+};
+use crate::language::design::StorageWord::{Ceph, External, LocalPath, Nfs};
+use crate::language::design::{
+    Cni, Design, Engine, Existing, FabricKind, GatewayController, GpuVendor, IssuerWord, Os, Rdma,
+    Runtime, TrainingForm, Workload,
+};
+use crate::plan::nodes::resources::claims_gpus;
+use crate::support::base::bundle_path::BundlePath;
+use crate::support::base::folder::Folder;
+
+struct Feature {
+    name: &'static str,
+    not_executed: &'static str,
+    is_used: fn(&Design, &Artifacts) -> bool,
+}
+
+const FEATURES: &[Feature] = &[
+    Feature {
+        name: "k3s and RKE2",
+        not_executed: "The distribution itself, and its installation, upgrade and restore",
+        is_used: |d, _| installs(d, &[K3s, Rke2]),
+    },
+    Feature {
+        name: "Talos",
+        not_executed: "Booting, installing and upgrading a host",
+        is_used: |d, _| installs(d, &[Talos]),
+    },
+    Feature {
+        name: "OpenShift",
+        not_executed: "The installer and the catalog's operators",
+        is_used: |d, _| d.cluster.distribution == Openshift,
+    },
+    Feature {
+        name: "EKS, GKE and AKS",
+        not_executed: "Creating or changing a cluster at the provider",
+        is_used: |d, _| installs(d, &[Eks, Gke, Aks]),
+    },
+    Feature {
+        name: "Ubuntu, RHEL and Flatcar hosts",
+        not_executed: "The installation on these systems, because the tests use Debian",
+        is_used: |d, _| {
+            installs(d, &[Kubeadm, K3s, Rke2])
+                && !matches!(d.cluster.os, Os::Debian12 | Os::Debian13)
+        },
+    },
+    Feature {
+        name: "Switch configuration",
+        not_executed: "Loading the files into a switch operating system",
+        is_used: |_, bundle| {
+            bundle.files.keys().any(|path| {
+                BundlePath(path).is_switch_configuration()
+                    && [".yaml", ".json", ".cfg"].iter().any(|end| path.ends_with(end))
+            })
+        },
+    },
+    Feature {
+        name: "InfiniBand",
+        not_executed: "Traffic, partitions, adaptive routing and SHARP",
+        is_used: |d, _| d.fabrics.iter().any(|fabric| fabric.is_infiniband()),
+    },
+    Feature {
+        name: "RoCE",
+        not_executed: "RDMA traffic, PFC and ECN",
+        is_used: |d, _| {
+            d.fabrics.iter().any(|fabric| matches!(fabric.kind, FabricKind::Roce { .. }))
+        },
+    },
+    Feature {
+        name: "RDMA in pods",
+        not_executed: "Multus, the NIC driver and the creation of virtual functions",
+        is_used: |d, _| has_rdma(d, Rdma::by_network_operator),
+    },
+    Feature {
+        name: "Cloud RDMA",
+        not_executed: "EFA and GKE's RDMA networks",
+        is_used: |d, _| has_rdma(d, |mode| matches!(mode, Rdma::Efa | Rdma::Gke)),
+    },
+    Feature {
+        name: "NVIDIA GPUs",
+        not_executed: "The driver, CUDA programs and NCCL traffic",
+        is_used: |d, _| gpu_vendors(d).any(|vendor| vendor == GpuVendor::Nvidia),
+    },
+    Feature {
+        name: "AMD and Intel GPUs",
+        not_executed: "The driver, the operator and the device plugin",
+        is_used: |d, _| gpu_vendors(d).any(|vendor| vendor != GpuVendor::Nvidia),
+    },
+    Feature {
+        name: "Dynamic Resource Allocation",
+        not_executed: "The drivers that publish devices and attach them to pods",
+        is_used: |d, _| d.pools.iter().any(claims_gpus) || has_rdma(d, |mode| mode == Rdma::Dra),
+    },
+    Feature {
+        name: "NVLink between hosts",
+        not_executed: "The ComputeDomain controller and IMEX",
+        is_used: |d, _| d.pools.iter().flat_map(|pool| &pool.gpu).any(|gpu| gpu.imex),
+    },
+    Feature {
+        name: "Sandboxed runtimes",
+        not_executed: "Kata, confidential containers and gVisor",
+        is_used: |d, _| d.pools.iter().any(|pool| pool.runtime != Runtime::Default),
+    },
+    Feature {
+        name: "Cilium and Calico",
+        not_executed: "Pod traffic and the enforcement of network policies",
+        is_used: |d, _| {
+            !d.cluster.has(Existing::Cni)
+                && d.cluster.pods.iter().any(|pods| matches!(pods.cni, Cni::Cilium | Cni::Calico))
+        },
+    },
+    Feature {
+        name: "Gateways other than Traefik",
+        not_executed: "The controller, its routes and its authentication",
+        is_used: |d, _| d.gateways.iter().any(|own| own.controller != GatewayController::Traefik),
+    },
+    Feature {
+        name: "Load balancers",
+        not_executed: "Assigning and announcing a gateway's address",
+        is_used: |d, _| !d.gateways.is_empty(),
+    },
+    Feature {
+        name: "ACME certificates",
+        not_executed: "The HTTP challenge through a real gateway",
+        is_used: |d, _| d.gateways.iter().any(|own| own.issuer() == Some(IssuerWord::Acme)),
+    },
+    Feature {
+        name: "Ceph",
+        not_executed: "Ceph-CSI, object stores and the installed versions of Rook and Ceph",
+        is_used: |d, _| d.has_ceph(),
+    },
+    Feature {
+        name: "NFS",
+        not_executed: "Mounting an export from a server",
+        is_used: |d, _| d.storages.iter().any(|own| own.word() == Nfs),
+    },
+    Feature {
+        name: "Other storage drivers",
+        not_executed: "Creating and mounting volumes, except with Ceph, NFS and local-path",
+        is_used: |d, _| {
+            d.storages.iter().any(|own| !matches!(own.word(), Ceph | Nfs | LocalPath | External))
+        },
+    },
+    Feature {
+        name: "Volume snapshots",
+        not_executed: "Taking and restoring a snapshot",
+        is_used: |_, bundle| {
+            bundle
+                .files
+                .keys()
+                .any(|path| BundlePath(path).is_in(Folder::Storage) && path.contains("snapshot"))
+        },
+    },
+    Feature {
+        name: "Argo CD and Flux",
+        not_executed: "Installing the upstream Helm charts",
+        is_used: |d, _| d.cluster.gitops.controlled(),
+    },
+    Feature {
+        name: "PyTorchJob",
+        not_executed: "The Training Operator",
+        is_used: |d, _| {
+            d.workloads
+                .iter()
+                .filter_map(Workload::training)
+                .any(|own| own.form == TrainingForm::Pytorchjob)
+        },
+    },
+    Feature {
+        name: "SGLang",
+        not_executed: "Starting the server",
+        is_used: |d, _| {
+            d.workloads.iter().any(|own| own.generated_engine() == Some(Engine::Sglang))
+        },
+    },
+    Feature {
+        name: "Model servers with roles",
+        not_executed: "Request routing and the transfer of the KV cache",
+        is_used: |d, _| d.workloads.iter().any(|own| !own.roles().is_empty()),
+    },
+];
+
+fn installs(design: &Design, distributions: &[Distribution]) -> bool {
+    distributions.contains(&design.cluster.distribution)
+        && !design.cluster.has(Existing::Kubernetes)
+}
+
+fn has_rdma(design: &Design, is_meant: fn(Rdma) -> bool) -> bool {
+    design.pools.iter().flat_map(|pool| &pool.rdma).any(|rdma| is_meant(rdma.mode))
+}
+
+fn gpu_vendors(design: &Design) -> impl Iterator<Item = GpuVendor> {
+    design.pools.iter().filter(|pool| pool.gpu.is_some()).map(|pool| design.gpu_vendor(pool))
+}
+
+fn table<'a>(features: impl IntoIterator<Item = &'a Feature>) -> String {
+    let mut out = String::from("| Feature | Not executed |\n|---|---|\n");
+    for feature in features {
+        let _ = writeln!(out, "| {} | {} |", feature.name, feature.not_executed);
+    }
+    out
+}
+
+/// The section of the bundle's README.
+pub(super) fn section(design: &Design, bundle: &Artifacts) -> Option<String> {
+    let used = Vec::from_iter(FEATURES.iter().filter(|feature| (feature.is_used)(design, bundle)));
+    if used.is_empty() {
+        return None;
+    }
+
+    Some(format!(
+        "\n## Features that no test has executed\n\nThe tests of `aic` have never run these parts \
+        of this design. Test them before you rely on them.\n\n{}",
+        table(used)
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn support_page_has_the_same_table() {
+        let table = format!("\n\n{}\n", super::table(super::FEATURES));
+        assert!(include_str!("../../../docs/support.md").contains(&table), "expected:{table}");
+    }
+}

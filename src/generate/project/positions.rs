@@ -1,0 +1,82 @@
+//! Finds the place of a setting or a mistake in `aic.toml` and in parameter files.
+
+use std::ops::Range;
+use std::path::Path;
+
+use toml::de::DeTable;
+
+use super::{ProjectFile, check_version};
+use crate::generate::Compilation;
+use crate::support::base::{Sources, Span};
+
+/// The last key and the value of a dotted name, such as `common.gpu_hosts`.
+pub(crate) fn setting_at(text: &str, name: &str) -> Option<[Range<usize>; 2]> {
+    fn find(table: &DeTable, name: &str) -> Option<[Range<usize>; 2]> {
+        table.iter().find_map(|(key, value)| match name.strip_prefix(&**key.get_ref())? {
+            "" => Some([key.span(), value.span()]),
+            rest => find(value.get_ref().as_table()?, rest.strip_prefix('.')?),
+        })
+    }
+    find(DeTable::parse(text).ok()?.get_ref(), name)
+}
+
+/// Moves the labels of a parameter's value into the file that sets it, unless `overridden` does.
+pub(crate) fn blame_parameter_file(
+    c: &mut Compilation,
+    (name, text): (&str, &str),
+    overridden: &[String],
+) {
+    let mut file = None;
+    for diagnostic in &mut c.diagnostics {
+        for label in &mut diagnostic.labels {
+            let key = c.sources.get(label.span.file).name.strip_prefix("--set ");
+            let key = key.filter(|key| !overridden.iter().any(|other| other == key));
+            let Some([key, value]) = key.and_then(|key| setting_at(text, key)) else { continue };
+            let is_unknown = diagnostic.message.starts_with("unknown parameter");
+            let Range { start, end } = if is_unknown { key } else { value };
+            let file = *file.get_or_insert_with(|| c.sources.add(name, text));
+            label.span = Span { file, start: start as u32, end: end as u32 };
+            label.text = label.text.replace("on the command line", "here");
+            diagnostic.help = diagnostic.help.take().map(|help| help.replace("--set ", ""));
+            diagnostic.fixes.clear();
+        }
+    }
+}
+
+/// A file, the place in it, and the message.
+type Fault = (String, Range<usize>, String);
+
+/// The mistakes in `aic.toml` and the parameter files that stop every command.
+pub(crate) fn faults(root: &Path, sources: &dyn Sources) -> Vec<Fault> {
+    let Some(text) = sources.read("aic.toml") else { return Vec::new() };
+    let of_syntax = |file: &str, error: toml::de::Error| {
+        (file.to_owned(), error.span().unwrap_or_default(), error.message().to_owned())
+    };
+    let project: ProjectFile = match toml::from_str(&text) {
+        Ok(project) => project,
+        Err(error) => return vec![of_syntax("aic.toml", error)],
+    };
+    let of_setting = |name: &str, message: String| {
+        let [_, value] = setting_at(&text, name).unwrap_or_default();
+        ("aic.toml".to_owned(), value, message)
+    };
+    let sites = project.entries(root);
+    let settings = [
+        ("project.aic", check_version(project.project.aic.as_deref()).err()),
+        ("lint", project.levels().err()),
+        ("project.sites", sites.clone().err()),
+    ];
+    let mut out =
+        Vec::from_iter(settings.into_iter().filter_map(|(name, e)| Some(of_setting(name, e?))));
+    let sites = sites.unwrap_or_default();
+    for target in sites.iter().map(|entry| project.target_with(root, entry, &sites)) {
+        let (Some(file), Err(message)) = (&target.params, target.parameters(sources)) else {
+            continue;
+        };
+        out.push(match sources.read(file).and_then(|text| text.parse::<toml::Table>().err()) {
+            Some(error) => of_syntax(file, error),
+            None => of_setting("build.params", message),
+        });
+    }
+    out
+}

@@ -1,0 +1,78 @@
+//! Finds the entry file of each site.
+
+use std::path::Path;
+
+use super::Target;
+use super::config::ProjectFile;
+use crate::support::base::Sources;
+use crate::support::base::names::matches;
+
+/// Returns the entry files of the project at `root`.
+pub fn entries(root: &Path) -> Result<Vec<String>, String> {
+    ProjectFile::read(root)?.entries(root)
+}
+
+/// The sites of the project at `root`, with `aic.toml` from `sources`. Invalid settings are
+/// ignored.
+pub(crate) fn sites_in(root: &Path, sources: &dyn Sources) -> Vec<String> {
+    let project = ProjectFile::parse(&sources.read("aic.toml").unwrap_or_default());
+    project.unwrap_or_default().entries(root).unwrap_or_default()
+}
+
+/// The settings of an entry file, with `aic.toml` from `sources`. Invalid settings are ignored.
+pub(crate) fn target_in(root: &Path, sources: &dyn Sources, entry: &str) -> Target {
+    let project = ProjectFile::parse(&sources.read("aic.toml").unwrap_or_default());
+    let project = project.unwrap_or_default();
+    project.target_with(root, entry, &project.entries(root).unwrap_or_default())
+}
+
+/// The entry files of a project in another revision.
+#[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI reads revisions"))]
+pub(crate) fn entries_in(revision: &dyn Sources) -> Result<Vec<String>, String> {
+    let mut patterns =
+        ProjectFile::parse(&revision.read("aic.toml").unwrap_or_default())?.project.sites;
+    patterns.extend(patterns.is_empty().then(|| "cluster.aic".to_owned()));
+    let files = |pattern: &String| {
+        let pattern = pattern.trim_start_matches("./");
+        let all = revision.list(pattern.rsplit_once('/').map_or(".", |(dir, _)| dir));
+        let paths = all.iter().map(|path| path.trim_start_matches("./"));
+        Vec::from_iter(paths.filter(|path| matches(pattern, path)).map(str::to_owned))
+    };
+    Ok(patterns.iter().flat_map(files).collect())
+}
+
+/// The sorted entry files that match the patterns. `*` matches any part of a file name.
+pub(super) fn sites(root: &Path, patterns: &[String]) -> Result<Vec<String>, String> {
+    let mut out = Vec::new();
+    for pattern in patterns {
+        out.extend(matching(root, pattern)?);
+    }
+    out.sort();
+    out.dedup();
+    if out.is_empty() { Err("no file matches `sites` in aic.toml".into()) } else { Ok(out) }
+}
+
+/// The entries of `sites` that match no file.
+#[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI warns about them"))]
+pub(crate) fn unmatched_sites(root: &Path) -> Result<Vec<String>, String> {
+    let mut unmatched = Vec::new();
+    for pattern in ProjectFile::read(root)?.project.sites {
+        if matching(root, &pattern)?.is_empty() {
+            unmatched.push(pattern);
+        }
+    }
+    Ok(unmatched)
+}
+
+fn matching(root: &Path, pattern: &str) -> Result<Vec<String>, String> {
+    let (dir, name) = pattern.rsplit_once('/').unwrap_or((".", pattern));
+    let entries = std::fs::read_dir(root.join(dir))
+        .map_err(|e| format!("aic.toml: cannot read `sites` entry `{pattern}`: {e}"))?;
+    let files = entries.flatten().map(|entry| entry.file_name().to_string_lossy().into_owned());
+    let matched = files.filter(|file| matches(name, file));
+    Ok(matched.map(|file| if dir == "." { file } else { format!("{dir}/{file}") }).collect())
+}
+
+pub(super) fn stem(entry: &str) -> &str {
+    Path::new(entry).file_stem().and_then(|stem| stem.to_str()).unwrap_or(entry)
+}

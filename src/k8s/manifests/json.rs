@@ -1,0 +1,119 @@
+//! Converts YAML to JSON as kubectl does, using YAML 1.1 scalar rules.
+
+use std::sync::Arc;
+
+use serde_json::{Number, Value as Json};
+
+use super::yaml::{Node, Value};
+use crate::support::base::Span;
+
+/// The maximum nesting depth of an object. CRDs reach about 40 levels.
+const MAX_DEPTH: usize = 128;
+
+impl Node {
+    /// Whether Kubernetes parses this node as a number or boolean instead of a string.
+    pub fn is_number_or_bool(&self) -> bool {
+        let Value::Scalar(text, true) = &self.value else { return false };
+        parse_plain_scalar(text).is_some()
+    }
+
+    /// The JSON that the API server receives.
+    pub fn json(&self) -> Json {
+        match &self.value {
+            Value::Scalar(..) if self.is_null() => Json::Null,
+            Value::Scalar(text, plain) => plain
+                .then(|| parse_plain_scalar(text))
+                .flatten()
+                .unwrap_or_else(|| text.as_str().into()),
+            Value::List(list) => list.iter().map(|element| element.json()).collect(),
+            Value::Map(entries, _) => {
+                entries.iter().map(|(key, value)| (key.as_str(), value.json())).collect()
+            }
+        }
+    }
+
+    /// Converts generated JSON. Each node gets the next offset of `cursor`, because rules tell
+    /// nodes apart by their spans.
+    pub(crate) fn from_json(json: &Json, cursor: &mut Span) -> Arc<Self> {
+        *cursor = Span { start: cursor.end, end: cursor.end + 1, ..*cursor };
+        let span = *cursor;
+
+        let value = match json {
+            Json::String(text) => Value::Scalar(text.clone(), false),
+            Json::Array(items) => {
+                Value::List(items.iter().map(|item| Self::from_json(item, cursor)).collect())
+            }
+            Json::Object(fields) => {
+                let mut entries = Vec::new();
+                for (key, value) in fields {
+                    entries.push((
+                        Self::from_json(&key.as_str().into(), cursor),
+                        Self::from_json(value, cursor),
+                    ));
+                }
+                Value::Map(entries, false)
+            }
+            plain => Value::Scalar(plain.to_string(), true),
+        };
+        Arc::new(Self { span, value })
+    }
+
+    /// Subtracts the node's size, with aliases expanded, from `budget`. Returns `None` if the node
+    /// is too large or too deep.
+    pub(crate) fn charge_size(&self, budget: &mut usize, depth: usize) -> Option<()> {
+        let keys: usize = self.pairs().iter().map(|(key, _)| key.as_str().len()).sum();
+        *budget =
+            budget.checked_sub(self.as_str().len() + keys + 3).filter(|_| depth < MAX_DEPTH)?;
+        self.children().try_for_each(|child| child.charge_size(budget, depth + 1))
+    }
+}
+
+/// Parses an unquoted scalar as a boolean or number.
+pub(super) fn parse_plain_scalar(text: &str) -> Option<Json> {
+    parse_bool(text).map(Json::Bool).or_else(|| parse_number(text).map(Json::Number))
+}
+
+pub(super) fn parse_bool(text: &str) -> Option<bool> {
+    match text {
+        "true" | "True" | "TRUE" | "yes" | "Yes" | "YES" | "on" | "On" | "ON" | "y" | "Y" => {
+            Some(true)
+        }
+        "false" | "False" | "FALSE" | "no" | "No" | "NO" | "off" | "Off" | "OFF" | "n" | "N" => {
+            Some(false)
+        }
+        _ => None,
+    }
+}
+
+fn parse_number(text: &str) -> Option<Number> {
+    let digits =
+        text.starts_with(|c: char| "+-.0123456789".contains(c)).then(|| text.replace('_', ""))?;
+    let in_base = |(prefix, base)| {
+        i64::from_str_radix(
+            digits.strip_prefix(prefix).filter(|rest| !rest.starts_with(['+', '-']))?,
+            base,
+        )
+        .ok()
+    };
+    let integer = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8)].into_iter().find_map(in_base);
+    integer
+        .or(digits.parse().ok())
+        .map(Number::from)
+        .or_else(|| Number::from_f64(digits.parse().ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::k8s::manifests::yaml::parse;
+    use crate::support::base::FileId;
+
+    #[test]
+    fn scalars_follow_yaml_1_1() {
+        let (read, _) =
+            parse(FileId(0), "[0644, 0x10, 1_000, 1e3, no, 'no', !!str 8, ~, 0-3, 1.2.3, 8Gi]");
+        assert_eq!(
+            read[0].json().to_string(),
+            r#"[420,16,1000,1000.0,false,"no","8",null,"0-3","1.2.3","8Gi"]"#
+        );
+    }
+}

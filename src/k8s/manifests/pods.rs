@@ -1,0 +1,252 @@
+//! Pod templates in user manifests, and their resource requests.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::controllers::ObjectIndex;
+use super::yaml::{Node, Value};
+use crate::language::design::Controller;
+use crate::support::base::Span;
+use crate::support::base::compact::IntoMap as _;
+pub use crate::support::base::k8s_quantity::quantity;
+
+/// Amounts by resource, in thousandths.
+pub type Amounts = BTreeMap<String, i128>;
+
+/// The identical pods that an object creates from one template.
+#[derive(Clone, Debug)]
+pub struct Pods {
+    /// The controller that creates the pods.
+    pub controller: Controller,
+    /// The template's name within the object.
+    pub template: String,
+    /// The JSON pointer to the template, or `None` if the controller builds it from other fields.
+    pub pointer: Option<String>,
+    /// The mapping with `metadata` and `spec`.
+    pub node: Arc<Node>,
+    /// The number of pods.
+    pub count: i64,
+    /// Whether the pods must run together as a gang.
+    pub together: bool,
+    /// Whether the controller creates more pods on demand, even if the initial count is zero.
+    pub on_demand: bool,
+    /// Whether something outside the project may add fields, such as tolerations.
+    pub partial: bool,
+    /// The resource name and number of exclusive GPUs that each pod claims through DRA.
+    pub claimed: Option<(&'static str, i128)>,
+    /// The per-pod overhead, if the project defines the RuntimeClass.
+    pub overhead: Option<Arc<Node>>,
+}
+
+/// The effective requests of a container. A missing request defaults to the limit.
+pub fn requests_of(container: &Arc<Node>) -> Amounts {
+    ["resources.limits", "resources.requests"]
+        .into_iter()
+        .flat_map(|part| amounts(container.get_path(part)))
+        .into_map()
+}
+
+fn amounts(written: Option<&Arc<Node>>) -> impl Iterator<Item = (String, i128)> {
+    let entries = written.into_iter().flat_map(|map| map.pairs());
+    entries
+        .filter_map(|(name, amount)| Some((name.as_str().to_owned(), quantity(amount.as_str())?)))
+}
+
+/// The minimum number of GPUs that a claim requests.
+fn gpus_of_claim(devices: &Node) -> Option<(&'static str, i128)> {
+    let gpus_of = |request: &Arc<Node>| {
+        let resource = match request.str("deviceClassName") {
+            "gpu.nvidia.com" => "nvidia.com/gpu",
+            "gpu.amd.com" => "amd.com/gpu",
+            _ => return None,
+        };
+        // With `All`, the number of GPUs depends on the node.
+        Some((
+            resource,
+            request.int("count").unwrap_or((request.str("allocationMode") != "All").into()).into(),
+        ))
+    };
+    let min_gpus = |request: &Arc<Node>| {
+        request.all("exactly").chain(request.all("firstAvailable.*")).map(gpus_of).min()?
+    };
+    devices.all("requests.*").filter_map(min_gpus).reduce(|a, b| (a.0, a.1 + b.1))
+}
+
+fn sum(amounts: impl Iterator<Item = (String, i128)>) -> Amounts {
+    let mut sum = Amounts::new();
+    for (name, amount) in amounts {
+        *sum.entry(name).or_default() += amount;
+    }
+    sum
+}
+
+/// Whether an init container keeps running alongside the main containers.
+fn is_sidecar(container: &&Arc<Node>) -> bool {
+    container.text_at(&["restartPolicy"]) == Some("Always")
+}
+
+impl Pods {
+    pub(crate) fn new(controller: Controller, template: &str, node: Arc<Node>, count: i64) -> Self {
+        Self {
+            controller,
+            template: template.to_owned(),
+            pointer: None,
+            node,
+            count,
+            together: false,
+            on_demand: false,
+            partial: false,
+            claimed: None,
+            overhead: None,
+        }
+    }
+
+    /// Applies the resource claims and the RuntimeClass that the pods reference.
+    pub(super) fn resolve_references(&mut self, others: &ObjectIndex) {
+        let lookup = |kind: &str, name: &str| others.get(&(kind.to_owned(), name.to_owned()));
+        let gpus_of =
+            |claim: &Arc<Node>| match lookup("ResourceClaim", claim.str("resourceClaimName")) {
+                Some(shared) => Some((gpus_of_claim(shared.get_path("spec.devices")?)?.0, 0)),
+                None => gpus_of_claim(
+                    lookup("ResourceClaimTemplate", claim.str("resourceClaimTemplateName"))?
+                        .get_path("spec.spec.devices")?,
+                ),
+            };
+        self.claimed = self
+            .node
+            .all("spec.resourceClaims.*")
+            .filter_map(gpus_of)
+            .reduce(|a, b| (a.0, a.1 + b.1));
+        if let Some(class) = lookup("RuntimeClass", self.node.str("spec.runtimeClassName")) {
+            self.overhead = class.get_path("overhead.podFixed").cloned();
+            self.partial |= class.has("scheduling");
+        }
+    }
+
+    /// Whether the controller can create at least one pod.
+    pub fn may_start(&self) -> bool {
+        self.count > 0 || self.on_demand
+    }
+
+    /// Whether the pods run to completion.
+    pub fn end(&self) -> bool {
+        super::templates::is_job(self.controller.kind(), &**self.spec().unwrap_or(&self.node))
+    }
+
+    /// Whether a built-in controller creates the pods directly from the template.
+    pub fn are_built_in(&self) -> bool {
+        self.pointer.is_some() && !self.controller.group().contains('.')
+    }
+
+    /// Whether the pods have the Guaranteed QoS class, which lets the kubelet pin CPUs and memory.
+    /// Each container's requests must equal its limits.
+    pub fn are_guaranteed(&self) -> bool {
+        self.pointer.is_some()
+            && self.all_containers().all(|container| {
+                ["cpu", "memory"].iter().all(|name| {
+                    let limit = container.amount(&format!("resources.limits.{name}"));
+                    limit.is_some()
+                        && container.amount(&format!("resources.requests.{name}")).or(limit)
+                            == limit
+                })
+            })
+    }
+
+    /// Looks up a pod label.
+    pub fn label(&self, key: &str) -> Option<&str> {
+        self.node.label(key).map(|value| value.as_str())
+    }
+
+    /// Whether a label selector matches the pods.
+    pub fn are_selected(&self, selector: &Node) -> bool {
+        super::selectors::matches(selector, |key| self.label(key))
+    }
+
+    /// The containers and init containers.
+    pub fn all_containers(&self) -> impl Iterator<Item = &Arc<Node>> {
+        let (containers, init_containers) = self.containers();
+        containers.iter().chain(init_containers)
+    }
+
+    /// The span of the largest request or limit for a matching resource.
+    pub fn asked_at(&self, is_match: impl Fn(&str) -> bool) -> Span {
+        let parts = self.all_containers().flat_map(|container| {
+            container.all("resources.requests").chain(container.all("resources.limits"))
+        });
+        let matching =
+            parts.flat_map(|part| part.pairs()).filter(|(name, _)| is_match(name.as_str()));
+        let largest =
+            matching.min_by_key(|(_, amount)| std::cmp::Reverse(quantity(amount.as_str())));
+        largest.map_or_else(|| self.node.span_at("spec.resourceClaims"), |(_, amount)| amount.span)
+    }
+
+    /// The pods' secondary networks, as `namespace/name` or `name`, and the annotation that lists
+    /// them.
+    pub fn networks(&self) -> Option<(Vec<String>, &Arc<Node>)> {
+        let list = self.node.annotation("k8s.v1.cni.cncf.io/networks")?;
+        let long = |network: &serde_json::Value| {
+            [network["namespace"].as_str(), network["name"].as_str()]
+                .into_iter()
+                .flatten()
+                .collect::<Vec<_>>()
+                .join("/")
+        };
+        let short = |network: &str| network.trim().split('@').next().unwrap_or("").to_owned();
+        let names = match list.as_str().trim_start().starts_with(['[', '{']) {
+            true => serde_json::from_str::<Vec<_>>(list.as_str()).ok()?.iter().map(long).collect(),
+            false => list.as_str().split_terminator(',').map(short).collect(),
+        };
+        Some((names, list))
+    }
+
+    /// Returns the containers and the init containers, in that order.
+    pub fn containers(&self) -> (&[Arc<Node>], &[Arc<Node>]) {
+        (self.node.list(&["spec", "containers"]), self.node.list(&["spec", "initContainers"]))
+    }
+
+    /// The effective requests of one pod, in thousandths: the sum of its containers or the peak of
+    /// its init containers, whichever is larger.
+    pub fn requests(&self) -> Amounts {
+        let (containers, init_containers) = self.containers();
+        let mut peak = sum(containers
+            .iter()
+            .chain(init_containers.iter().filter(is_sidecar))
+            .flat_map(requests_of));
+        let mut sidecars = Amounts::new();
+        for container in init_containers {
+            let now = sum(sidecars.clone().into_iter().chain(requests_of(container)));
+            for (name, amount) in &now {
+                peak.entry(name.clone())
+                    .and_modify(|current| *current = *amount.max(current))
+                    .or_insert(*amount);
+            }
+            sidecars = if is_sidecar(&container) { now } else { sidecars };
+        }
+        amounts(self.node.get_path("spec.resources.limits"))
+            .for_each(|(name, all)| _ = peak.entry(name).or_insert(all));
+        peak.extend(amounts(self.node.get_path("spec.resources.requests")));
+        let claimed = self.claimed.map(|(name, count)| (name.to_owned(), count * 1000));
+        sum(peak
+            .into_iter()
+            .chain(claimed)
+            .chain(amounts(self.overhead.as_ref().or(self.node.get_path("spec.overhead")))))
+    }
+
+    /// Whether any container mounts a volume at `path`.
+    pub fn mounts(&self, path: &str) -> bool {
+        self.containers()
+            .0
+            .iter()
+            .flat_map(|container| container.list(&["volumeMounts"]))
+            .any(|mount| mount.text_at(&["mountPath"]) == Some(path))
+    }
+
+    /// The pod's `spec`, if it is a mapping into which a fix can insert a key.
+    pub fn spec(&self) -> Option<&Arc<Node>> {
+        self.node.get("spec").filter(|spec| matches!(spec.value, Value::Map(..)))
+    }
+}
+
+#[doc(hidden)]
+#[deprecated(since = "0.3.0", note = "use `manifests::read`")]
+pub use crate::app::compat::find;

@@ -1,0 +1,272 @@
+//! Evaluates CEL validation rules as the API server does.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::sync::{Arc, LazyLock};
+
+use cel::extractors::This;
+use cel::{Context, Env, Program, extensions};
+use serde_json::{Map, Number, Value};
+
+use super::definitions::Definitions;
+use super::fault::Outcome;
+
+/// Evaluates rules with the CEL standard library and the strings extension.
+pub(super) struct Evaluator(Arc<Env>);
+
+type Compiled = Result<Arc<Program>, String>;
+
+impl Default for Evaluator {
+    fn default() -> Self {
+        static ENV: LazyLock<Arc<Env>> = LazyLock::new(|| {
+            let mut env = Env::stdlib();
+            // The extension does not conflict with the standard library, so this cannot fail.
+            let _ = env.add_extension(extensions::strings);
+            Arc::new(env)
+        });
+        Self(ENV.clone())
+    }
+}
+
+impl Evaluator {
+    /// Evaluates a rule on a value. Returns `None` if the rule passes.
+    pub(super) fn evaluate(
+        &self,
+        definitions: &dyn Definitions,
+        rule: &str,
+        message: Option<&str>,
+        schema: &Value,
+        value: &Value,
+    ) -> Option<Outcome> {
+        Some(match self.execute(rule, || to_cel(definitions, schema, value)) {
+            Ok(cel::Value::Bool(true)) => return None,
+            Ok(cel::Value::Bool(false)) => Outcome::Refused(failure_message(rule, message)),
+            Ok(other) => {
+                Outcome::Unknown(format!("the rule returned {other:?} instead of a boolean"))
+            }
+            Err(reason) => Outcome::Unknown(reason),
+        })
+    }
+
+    /// Runs a rule with `self` bound to the value.
+    fn execute(
+        &self,
+        rule: &str,
+        value: impl FnOnce() -> cel::Value,
+    ) -> Result<cel::Value, String> {
+        let program = self.compile_cached(rule)?;
+        let mut context = Context::with_env(self.0.clone());
+        context.add_variable_from_value("self", value());
+        add_library(&mut context);
+        match program.execute(&context) {
+            // The API server rejects an object if a rule reads a missing field.
+            Err(cel::ExecutionError::NoSuchKey(_)) => Ok(false.into()),
+            other => other.map_err(|e| e.to_string()),
+        }
+    }
+
+    /// Evaluates an expression of an admission policy. Each entry of `inputs` is a variable.
+    pub(super) fn evaluate_json(
+        &self,
+        expression: &str,
+        inputs: &Map<String, Value>,
+    ) -> Result<Value, String> {
+        let program = self.compile_cached(expression)?;
+        let mut context = Context::with_env(self.0.clone());
+        for (name, value) in inputs {
+            context.add_variable_from_value(name.as_str(), to_cel(&(), &Value::Null, value));
+        }
+        add_library(&mut context);
+
+        to_json(&program.execute(&context).map_err(|error| error.to_string())?)
+    }
+
+    /// Caches compiled rules, because compiling is much slower than evaluating.
+    fn compile_cached(&self, rule: &str) -> Compiled {
+        thread_local!(static KNOWN: RefCell<HashMap<String, Compiled>> = RefCell::default());
+        let compile = || self.0.compile(rule).map(Arc::new).map_err(|e| e.to_string());
+        KNOWN.with_borrow_mut(|cache| cache.entry(rule.to_owned()).or_insert_with(compile).clone())
+    }
+}
+
+fn failure_message(rule: &str, message: Option<&str>) -> String {
+    message.map_or_else(|| format!("failed the validation rule `{rule}`"), str::to_owned)
+}
+
+/// Adds the Kubernetes CEL functions that CRDs use. Quantities and durations are integers in
+/// thousandths.
+fn add_library(context: &mut Context) {
+    let _ = context.add_function("quantity", |text: Arc<String>| {
+        require_number(
+            crate::support::base::k8s_quantity::quantity(&text)
+                .and_then(|millis| millis.try_into().ok()),
+        )
+    });
+    let _ = context.add_function("isLessThan", |This(a): This<i64>, b: i64| a < b);
+    let _ = context.add_function("isGreaterThan", |This(a): This<i64>, b: i64| a > b);
+    let _ =
+        context.add_function("duration", |text: Arc<String>| require_number(milliseconds(&text)));
+    let _ = context.add_function("getSeconds", |This(millis): This<i64>| millis / 1000);
+    let _ = context.add_function("getMilliseconds", |This(millis): This<i64>| millis);
+    let _ =
+        context.add_function("isIP", |text: Arc<String>| text.parse::<std::net::IpAddr>().is_ok());
+}
+
+fn require_number(number: Option<i64>) -> Result<i64, cel::ExecutionError> {
+    number.ok_or_else(|| {
+        cel::ExecutionError::function_error("conversion", "not a valid quantity or duration")
+    })
+}
+
+/// Parses a duration such as `1h30m`.
+fn milliseconds(text: &str) -> Option<i64> {
+    let numbers = text.split(char::is_alphabetic).filter(|number| !number.is_empty());
+    let units = text.split(|c: char| !c.is_alphabetic()).filter(|unit| !unit.is_empty());
+    let part = |(number, unit): (&str, &str)| {
+        let (_, factor) = [("ms", 1.0), ("s", 1e3), ("m", 6e4), ("h", 36e5)]
+            .into_iter()
+            .find(|entry| entry.0 == unit)?;
+        Some(number.parse::<f64>().ok()? * factor)
+    };
+    Some(numbers.zip(units).map(part).sum::<Option<f64>>()? as i64)
+}
+
+/// Converts a value to CEL, using the schema's types and escaped property names.
+fn to_cel(definitions: &dyn Definitions, schema: &Value, value: &Value) -> cel::Value {
+    let schema = definitions.resolved(schema);
+    match value {
+        Value::Null => cel::Value::Null,
+        Value::Bool(b) => cel::Value::Bool(*b),
+        Value::Number(n) => number(schema, n),
+        Value::String(text) => text.as_str().into(),
+        Value::Array(elements) => list(definitions, &schema["items"], elements),
+        Value::Object(map) => object(definitions, schema, map),
+    }
+}
+
+fn to_json(value: &cel::Value) -> Result<Value, String> {
+    Ok(match value {
+        cel::Value::Null => Value::Null,
+        cel::Value::Bool(flag) => (*flag).into(),
+        cel::Value::Int(number) => (*number).into(),
+        cel::Value::Float(number) => (*number).into(),
+        cel::Value::String(text) => text.as_str().into(),
+        cel::Value::List(items) => items.iter().map(to_json).collect::<Result<_, _>>()?,
+        cel::Value::Map(entries) => {
+            let mut object = Map::new();
+            for (key, value) in entries.map.iter() {
+                object.insert(key.to_string(), to_json(value)?);
+            }
+            object.into()
+        }
+        other => return Err(format!("{other:?} is not a JSON value")),
+    })
+}
+
+/// A `number` field is a double even if its value is written as `1`.
+fn number(schema: &Value, number: &Number) -> cel::Value {
+    match number.as_i64().filter(|_| schema["type"] != "number") {
+        Some(integer) => cel::Value::Int(integer),
+        None => cel::Value::Float(number.as_f64().unwrap_or_default()),
+    }
+}
+
+fn list(definitions: &dyn Definitions, items: &Value, elements: &[Value]) -> cel::Value {
+    let elements = elements.iter().map(|element| to_cel(definitions, items, element));
+    elements.collect::<Vec<_>>().into()
+}
+
+fn object(definitions: &dyn Definitions, schema: &Value, map: &Map<String, Value>) -> cel::Value {
+    let mut fields: HashMap<String, cel::Value> = map
+        .iter()
+        .map(|(name, inner)| match schema["properties"].get(name) {
+            Some(property) => (escape_name(name), to_cel(definitions, property, inner)),
+            None => (name.clone(), to_cel(definitions, &schema["additionalProperties"], inner)),
+        })
+        .collect();
+    // Since Kubernetes 1.31, rules can also use reserved words without escaping.
+    if let Some(namespace) = fields.get("__namespace__").cloned() {
+        fields.insert("namespace".into(), namespace);
+    }
+    fields.into()
+}
+
+/// Escapes a property name as Kubernetes does (CRD documentation, "Validation rules").
+fn escape_name(name: &str) -> String {
+    const RESERVED: &[&str] = &[
+        "true",
+        "false",
+        "null",
+        "in",
+        "as",
+        "break",
+        "const",
+        "continue",
+        "else",
+        "for",
+        "function",
+        "if",
+        "import",
+        "let",
+        "loop",
+        "package",
+        "namespace",
+        "return",
+        "var",
+        "void",
+        "while",
+    ];
+    if RESERVED.contains(&name) {
+        return format!("__{name}__");
+    }
+    name.replace("__", "__underscores__")
+        .replace('.', "__dot__")
+        .replace('-', "__dash__")
+        .replace('/', "__slash__")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::super::Fault;
+    use super::super::rules::validate;
+    use super::*;
+
+    fn errors_for(rule: &str, object: &Value) -> Vec<Fault> {
+        let schema = json!({
+            "x-kubernetes-validations": [{ "rule": rule, "message": "no" }],
+            "properties": {
+                "a": { "type": "integer", "default": 2 }, "namespace": { "type": "string" },
+                "ratio": { "type": "number" }
+            },
+        });
+        let mut out = Vec::new();
+        validate(&(), &schema, object, &mut out);
+        out
+    }
+
+    #[test]
+    fn rules_pass_fail_or_report_not_evaluated() {
+        assert_eq!(errors_for("self.a == 2", &json!({})), []);
+        assert_eq!(
+            errors_for("self.a > 2", &json!({})),
+            [Fault::Refused(String::new(), "no".into())]
+        );
+        assert_eq!(
+            errors_for(
+                "!has(self.__namespace__) || self.ratio < 1.5",
+                &json!({ "namespace": "x", "ratio": 1 })
+            ),
+            []
+        );
+        assert_eq!(errors_for("self.a == oldSelf.a", &json!({})), []);
+        assert_eq!(errors_for("quantity('1Ki').isGreaterThan(quantity('1k'))", &json!({})), []);
+        assert_eq!(errors_for("duration('1m30s').getSeconds() == 90", &json!({})), []);
+        assert_eq!(errors_for("'a,b'.split(',').size() == 2", &json!({})), []);
+        assert!(matches!(
+            &errors_for("isURL(self.b)", &json!({ "b": "2" }))[..],
+            [Fault::NotEvaluated(..)]
+        ));
+    }
+}

@@ -1,0 +1,270 @@
+//! The `pool` declaration: the Kubernetes configuration of a group of hosts.
+
+use super::*;
+use crate::language::design::define::*;
+use crate::language::schema::{BYTES, MOST, Type};
+
+shape! {
+    Pool = "pool", "A group of hosts that share kubelet configuration, labels and taints." {
+        required hosts: Several<Host>, "Hosts in the pool. A host can be in only one pool.";
+        derived taint: Bool = "true if the pool has GPUs, another pool can run the operators, and \
+            Kubernetes is not `existing`",
+            "Taint the nodes to keep unrelated pods off them.";
+        default labels: Labels = "{}", "Extra node labels.";
+        default mixed: Bool = "false", "Allow hosts with different GPU models and counts. A pod \
+            can get any model on which it fits. The hosts share one driver version and cannot use \
+            MIG. With RDMA, they need the same rails.";
+        filled selector: Labels, "Existing labels that match only this pool's nodes. Pods and \
+            queues select nodes by these labels instead of a generated label.";
+        #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+        default resources: Amounts = "{}", "Extended resources per node that other device plugins \
+            advertise, such as `{ \"rdma/ib\" = 63 }`. They override the amounts that aic derives.";
+        default max_pods: Int = "110", "Maximum number of pods per node.", in 1..=10_000;
+        default runtime: Runtime = "default", "Container runtime. `kata` runs each pod in a \
+            virtual machine. `confidential` uses a virtual machine whose memory the host cannot \
+            read. `gvisor` uses a user-space kernel.";
+        default cache_images: Bool = "false", "Cache the images of the pool's workloads on its \
+            nodes.";
+    }
+    groups { many taints: Taint; }
+    flat "cpu", "Kubelet CPU Manager settings, per node." {
+        default cpu_manager as "manager": Manager = "none",
+            "CPU Manager policy. `static` pins whole cores to Guaranteed pods.";
+        default reserved_cores: Int = "2", "Number of whole cores reserved for the \
+            system.", in 0..=MOST;
+        default full_cores: Bool = "true", "Assign both threads of a core to the same pod.";
+    }
+    flat "memory", "Kubelet Memory Manager settings. Amounts are per host, summed over all NUMA \
+        nodes." {
+        default memory_manager as "manager": Manager = "none",
+            "Memory Manager policy. `static` gives Guaranteed pods NUMA-local memory.";
+        default reserved: Bytes = "4GiB", "Memory reserved for the system, excluding the eviction \
+            threshold.",
+            in 0..=MOST;
+        default eviction: Bytes = "100MiB", "Hard eviction threshold.", in 0..=MOST;
+    }
+    flat "numa", "Kubelet Topology Manager settings." {
+        default numa_policy as "policy": NumaPolicy = "none",
+            "How strictly devices must share a NUMA node.";
+        default numa_scope as "scope": NumaScope = "container", "Whether resources are aligned per \
+            container or per pod.";
+    }
+    flat "os", "Additional operating system settings for the pool's hosts." {
+        filled sysctls: TextMap, "Kernel parameters. They take precedence over generated values.";
+        filled kernel_args: Texts, "Additional kernel command-line arguments.";
+        filled packages: Texts, "Packages to install with apt or dnf.";
+        filled files: TextMap, "File contents, by absolute path.";
+    }
+    then {
+        many hugepages: HugePages;
+        once gpu: PoolGpu;
+        once rdma: PoolRdma;
+        once nodes: NodeGroup;
+    }
+    computed {
+        gpus: Type::Int, "Total number of GPUs in the pool.";
+        cpus: Type::Int, "Total number of CPU threads in the pool.";
+        memory: BYTES, "Total installed memory in the pool.";
+        gpu_model: Type::String, "Name of the GPU model.";
+        allocatable: BYTES, "Total memory in the pool that is allocatable to pods.";
+    }
+    own {
+        /// Whether the pool comes from a `pool`, `control_plane` or `storage` declaration.
+        role: PoolRole = |_| PoolRole::Declared;
+        /// The name used in the bundle.
+        name: String = S::name;
+        /// Whether the declaration is complete and valid.
+        sound: bool = S::sound;
+        /// The source location.
+        #[serde(skip)]
+        at: Origin = S::at;
+    }
+}
+
+impl Pool {
+    /// Representative hosts: all hosts of a `mixed` pool, otherwise only the first.
+    pub fn unlike_hosts(&self) -> &[HostId] {
+        if self.mixed { &self.hosts } else { &self.hosts[..self.hosts.len().min(1)] }
+    }
+    /// Whether whole GPUs are passed through to pod VMs, so the host does not use them.
+    pub fn passes_gpus(&self) -> bool {
+        self.gpu.is_some() && matches!(self.runtime, Runtime::Kata | Runtime::Confidential)
+    }
+}
+
+/// The kind of declaration that created a pool.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
+#[allow(missing_docs, reason = "the names are self-explanatory")]
+pub enum PoolRole {
+    Declared,
+    ControlPlane,
+    Storage,
+}
+
+shape! {
+    Taint = "taints", "An additional node taint." {
+        required key: Text, "Taint key.";
+        optional value: Text, "Taint value.";
+        default effect: TaintEffect = "no_schedule", "Taint effect.";
+    }
+}
+
+shape! {
+    HugePages = "hugepages", "Huge pages that the kernel reserves at boot. They are split evenly \
+        across each host's NUMA nodes." {
+        required size: Bytes, "Page size: 2MiB or 1GiB.";
+        required count: Int, "Number of pages per host.";
+    }
+}
+
+shape! {
+    PoolGpu = "gpu", "GPU settings of the pool. Optional for NVIDIA and AMD GPUs." {
+        derived driver: Version = "580 for NVIDIA (595 on Ubuntu 26.04), 7.0 for AMD",
+            "Driver branch (`580`) or \
+            version.";
+        default allocation: Allocation = "device_plugin", "Mechanism that allocates GPUs to pods.";
+        default imex: Bool = "false", "Enable IMEX channels for multi-node NVLink.";
+    }
+    groups {
+        once mig: Mig;
+        once sharing: Sharing;
+        once partition: Partition;
+    }
+}
+
+impl PoolGpu {
+    /// The number of Kubernetes devices per GPU that AMD compute partitioning creates.
+    pub fn partitions(&self) -> i64 {
+        match self.partition.map(|p| p.compute) {
+            None | Some(ComputePartition::Spx) => 1,
+            Some(ComputePartition::Dpx) => 2,
+            Some(ComputePartition::Qpx) => 4,
+            Some(ComputePartition::Cpx) => 8,
+        }
+    }
+
+    /// Whether the device plugin needs a pool-specific configuration for MIG or GPU sharing.
+    pub fn own_plugin_config(&self) -> bool {
+        self.sharing.is_some() || self.mig.is_some()
+    }
+}
+
+shape! {
+    Mig = "mig", "Multi-Instance GPU." {
+        default strategy: MigStrategy = "single",
+            "MIG strategy. With `single`, all instances have the same profile and are advertised \
+            as `nvidia.com/gpu`.";
+        required layout: Texts, "MIG profiles to create on every GPU.";
+    }
+}
+
+shape! {
+    Sharing = "sharing", "Lets several pods share one GPU, without memory isolation." {
+        required replicas: Int, "Number of shared replicas per GPU.";
+        default rename: Bool = "false", "Advertise the replicas as `nvidia.com/gpu.shared`.";
+    }
+    models mode: SharingMode, true;
+}
+
+chosen! {
+    SharingMode {
+        TimeSlicing "Pods take turns on the GPU."
+        Mps "Pods use the GPU concurrently through a Multi-Process Service (MPS) server."
+    }
+}
+
+shape! {
+    #[derive(Copy)]
+    Partition = "partition", "AMD GPU partitioning." {
+        default compute: ComputePartition = "spx", "Compute partition mode.";
+        default memory: MemoryPartition = "nps1", "Memory partition mode.";
+    }
+}
+
+shape! {
+    PoolRdma = "rdma", "How pods access the RDMA ports." {
+        filled fabrics as "fabric": Several<Fabric>,
+            "Fabrics whose ports are allocated to pods. Defaults to the only InfiniBand or RoCE \
+            fabric.";
+    }
+    models mode: Rdma, true;
+}
+
+models! {
+    /// The RDMA access mode and its mode-specific fields.
+    #[derive(Copy, Eq)]
+    Rdma: RdmaMode {
+        Sriov "Each pod gets one SR-IOV virtual function per rail." {
+            default vfs: Int = "1", "Number of virtual functions per port.";
+        }
+        Shared "Pods share the port." {
+            default per_host: Int = "63", "Maximum number of pods that share a port \
+                (`rdmaHcaMax`).";
+        }
+        HostDevice "One pod has exclusive use of the port."
+        Efa "AWS Elastic Fabric Adapter."
+        Gke "GKE networks with one port per rail and Google's NCCL plugin."
+        Dra "Dynamic Resource Allocation."
+    }
+}
+
+impl Rdma {
+    /// The number of virtual functions per port.
+    pub fn functions(self) -> Option<i64> {
+        match self {
+            Rdma::Sriov { vfs } => Some(vfs),
+            Rdma::Shared { .. } | Rdma::HostDevice | Rdma::Efa | Rdma::Gke | Rdma::Dra => None,
+        }
+    }
+
+    /// Whether the NVIDIA Network Operator provides the device plugin and secondary networks.
+    pub fn by_network_operator(self) -> bool {
+        match self {
+            Rdma::Sriov { .. } | Rdma::Shared { .. } | Rdma::HostDevice => true,
+            Rdma::Efa | Rdma::Gke | Rdma::Dra => false,
+        }
+    }
+
+    /// Whether an RDMA device belongs to one pod's network namespace. Otherwise, every pod on the
+    /// host sees all devices.
+    pub fn exclusive(self) -> bool {
+        let chains = [false, true].map(|is_infiniband| devices::Chain::of(self, is_infiniband));
+        chains.iter().all(|chain| chain.is_some_and(devices::Chain::moves_rdma_device))
+    }
+
+    /// Whether ib-kubernetes uses UFM to add each pod's port to its partition. This applies to
+    /// virtual functions, which have their own ports.
+    pub fn partitioned(self, fabric: &Fabric) -> bool {
+        matches!(self, Rdma::Sriov { .. })
+            && fabric.subnet().is_some_and(|(manager, _)| manager == SubnetManager::Ufm)
+    }
+
+    /// The number of pods that can use a port at the same time.
+    pub fn pods_per_port(self) -> i64 {
+        match self {
+            Rdma::Sriov { vfs } => vfs,
+            Rdma::Shared { per_host } => per_host,
+            Rdma::HostDevice | Rdma::Efa | Rdma::Gke | Rdma::Dra => 1,
+        }
+    }
+}
+
+shape! {
+    NodeGroup = "nodes", "Cloud node group." {
+        default group: NodeGroupKind = "managed", "How the node group is managed.";
+        derived min: Int = "number of hosts", "Minimum number of nodes.", in 0..=MOST;
+        derived max: Int = "number of hosts", "Maximum number of nodes.";
+        default root_volume: Bytes = "200GiB", "Root volume size per node.";
+    }
+}
+
+impl PoolRdma {
+    /// Whether pods attach to one network per rail. InfiniBand verbs need no IP address if the port
+    /// stays in the host's namespace.
+    pub fn needs_networks(&self, design: &Design) -> bool {
+        let is_by_lid = matches!(self.mode, Rdma::Shared { .. })
+            && self.fabrics.iter().all(|fabric| design.fabrics[*fabric].is_infiniband());
+        self.mode.by_network_operator() && !is_by_lid
+    }
+}

@@ -1,0 +1,219 @@
+//! The `rack` and `host` declarations, and switches declared directly in a rack.
+
+use super::*;
+use crate::language::design::define::*;
+use crate::language::schema::{BYTES, LEAST, MOST, Models, POWER, Type, UNITS};
+use crate::support::base::quantity::to_f64;
+
+shape! {
+    Rack = "rack", "A rack and its equipment." {
+        default height: Units = "42U", "Usable rack units.";
+        optional power: Power, "Power available to the equipment if one feed fails.";
+        later cooling: Power = "power", "Cooling capacity.";
+        optional weight: Mass, "Weight limit of the floor and frame.";
+        default pdus: Int = "0", "Number of power distribution units (PDUs) with a management \
+            port.", in 0..=MOST;
+        default feeds: Int = "2", "Number of independent power feeds.", in 1..=16;
+        optional zone: Label, "Failure domain.";
+        default row: Int = "0", "Row on the floor. Used to calculate cable \
+            lengths.", in LEAST..=MOST;
+        derived column: Int = "order of declaration",
+            "Position in the row. Used to calculate cable lengths.", in LEAST..=MOST;
+    }
+    chooses Models::Product("system", false);
+    groups { once supply: Supply; }
+    computed {
+        draw: POWER, "Maximum power draw of all equipment in the rack.";
+        used: UNITS, "Occupied rack units.";
+        gpus: Type::Int, "Number of GPUs in the rack.";
+    }
+    children ["host", "switch"]
+    own {
+        /// The name used in the bundle.
+        name: String = S::name;
+        /// The name of the declaration, which all racks in an array share.
+        declaration: String = S::written_name;
+        /// The system, if this is a rack-scale system.
+        system: Option<SystemRow> = S::system;
+        /// Whether the declaration is complete and valid.
+        sound: bool = S::sound;
+        /// The source location.
+        #[serde(skip)]
+        at: Origin = S::at;
+    }
+}
+
+impl Rack {
+    /// The path in the design, such as `train[3]`.
+    pub fn path(&self) -> &str {
+        self.at.path()
+    }
+
+    /// The device name of a PDU.
+    pub fn pdu_name(&self, pdu: u8) -> String {
+        format!("{}-pdu-{pdu}", self.name)
+    }
+}
+
+shape! {
+    Supply = "supply", "Electrical rating of each power feed." {
+        required volts: Int, "Voltage. For a three-phase feed, use the line-to-line voltage.";
+        required amps: Int, "Breaker rating per phase, in amperes.";
+        default phases: Int = "3", "Number of phases: 1 or 3.";
+        default derating: Ratio = "80%",
+            "Share of the breaker rating that can be drawn continuously.";
+    }
+}
+
+shape! {
+    Host = "host", "A machine: a Kubernetes node or an appliance." {
+        derived name as "hostname": Text = "the path joined by `-`", "Node name.";
+        later position: Units = "the next free position from the bottom", "Lowest rack unit that \
+            the host occupies.", in 0..=MOST;
+        later height: Units = "the system's height", "Height of this host in rack units.";
+        later power: Power = "the system's power", "Power draw of this host.";
+        optional zone: Label, "Cloud zone or failure domain.";
+        #[serde(skip_serializing_if = "Option::is_none")]
+        optional machine: Of<Host>, "Physical host of this virtual machine. The VM uses that \
+            host's GPUs and memory, needs no rack space or power, and fails if that host fails.";
+        default capacity: Capacity = "on_demand", "Purchase option for a cloud host.";
+        default labels: Labels = "{}", "Extra node labels.";
+        default macs: TextMap = "{}", "MAC addresses of ports that have no interface name in the \
+            system, such as `{ lan = \"b8:3f:d2:00:11:22\" }`. For many hosts, use \
+            `hosts/nics.csv` in the bundle.";
+        #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+        filled address: ByNetwork, "IP address of the host, or one address per network, such as `{ \
+            management = 10.10.0.40, storage = 10.20.0.40 }`. Defaults to the next free address.";
+        #[serde(skip_serializing_if = "Option::is_none")]
+        optional mac: Text, "MAC address of the port that has the host's IP address.";
+        #[serde(skip_serializing_if = "Option::is_none")]
+        optional bmc: Ip, "IP address of the BMC.";
+        #[serde(skip_serializing_if = "Option::is_none")]
+        optional serial: Text, "Serial number.";
+        #[serde(skip_serializing_if = "Option::is_none")]
+        later dns_name: Text = "the host name in the `domain` of the node network",
+            "DNS name of the host.";
+    }
+    chooses Models::Product("system", true);
+    groups { always firmware: Firmware; }
+    computed {
+        model: Type::String, "Name of the host's system.";
+        bmc_network: Type::Bool, "Whether the BMC is connected to a network.";
+        cpus: Type::Int, "Number of CPU threads.";
+    }
+    parameters {
+        gpu: Type::Product("gpu"), "GPU model.";
+        gpus: Type::Int, "Number of GPUs. Defaults to 1 if you add a GPU model to a system without \
+            GPUs.";
+        cpu: Type::Product("cpu"), "CPU model.";
+        sockets: Type::Int, "Number of CPUs.";
+        cores: Type::Int, "Number of cores per CPU. With two threads per core, 16 vCPUs are 8 \
+            cores.";
+        memory: BYTES, "Installed memory.";
+        nic: Type::Product("nic"), "Model of the `rail` NICs, which carry training traffic.";
+        nics: Type::Int, "Number of `rail` NICs. Defaults to 1 if you add a NIC model to a system \
+            without them.";
+    }
+    own {
+        /// The hardware model.
+        #[serde(serialize_with = "by_name")]
+        system: SystemRow = |s| s.system().unwrap_or_else(|| s.unknown_system());
+        /// The rack that contains the host.
+        rack: Option<RackId> = S::parent;
+        /// The host's entry in the lock file.
+        #[serde(skip)]
+        standing: Option<Arc<LockedDevice>> = |_| None;
+        /// Whether the host keeps a name that was derived from an earlier path.
+        #[serde(skip)]
+        is_renamed: bool = |_| false;
+        /// Whether the declaration is complete and valid.
+        sound: bool = S::sound;
+        /// The source location.
+        #[serde(skip)]
+        at: Origin = S::at;
+    }
+}
+
+shape! {
+    #[derive(Copy)]
+    Firmware = "firmware", "Required BIOS settings." {
+        default sriov: Bool = "true", "Enable SR-IOV virtual functions.";
+        default iommu: Iommu = "passthrough", "IOMMU mode.";
+        default acs: Bool = "false", "Enable Access Control Services (ACS) on PCIe switches. ACS \
+            redirects peer-to-peer traffic through the CPU.";
+        #[serde(skip)]
+        later numa_per_socket: Int = "the system's value", "Number of NUMA nodes per socket.";
+    }
+    own {
+        /// Whether the design declares firmware settings. If not, the host keeps its current
+        /// settings.
+        declared: bool = S::is_written;
+    }
+}
+
+impl Host {
+    /// The path in the design, such as `train[3].h100[0]`.
+    pub fn path(&self) -> &str {
+        self.at.path()
+    }
+}
+
+fn by_name<S: serde::Serializer>(system: &SystemRow, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&system.name)
+}
+
+shape! {
+    RackSwitch = "switch", "A switch that is declared directly in a rack." {
+        derived name as "hostname": Text = "the path joined by `-`", "Host name of the switch.";
+        later position: Units = "the next free position from the bottom", "Lowest rack unit that \
+            the switch occupies.", in 0..=MOST;
+        #[serde(skip)]
+        later power: Power = "the switch model's power", "Power draw of this switch.";
+    }
+    chooses Models::Product("switch", true);
+    own {
+        /// The rack that contains the switch.
+        rack: Option<RackId> = S::parent;
+        /// The switch model.
+        model: Arc<SwitchModel> = S::switch;
+        /// The source location.
+        #[serde(skip)]
+        at: Origin = S::at;
+    }
+}
+
+impl Host {
+    /// The declared watts, or else those of the parts.
+    pub(crate) fn least_power(&self) -> crate::support::base::Rational {
+        self.power.map_or_else(|| self.system.power_of_parts(), |power| power.value)
+    }
+
+    /// Whether the value of a field comes from the library, which lacked it before version 0.6.
+    pub(crate) fn has_revised(&self, field: &str) -> bool {
+        self.system.revised.contains(&field)
+            && self.machine.is_none()
+            && self.at.set(field).is_none()
+    }
+
+    /// Whether versions before 0.6 counted no power for the host.
+    pub(crate) fn had_no_power(&self) -> bool {
+        self.power.is_none() || self.has_revised("power")
+    }
+}
+
+impl Supply {
+    /// Returns the continuous capacity of one feed in watts: volts × amperes × derating, multiplied
+    /// by √3 for a three-phase feed.
+    pub fn feed_capacity(&self) -> f64 {
+        self.volts as f64 * self.amps as f64 * to_f64(self.derating.value) * self.phase_factor()
+    }
+
+    /// Returns the current per phase, in amperes, for a load of `watts`.
+    pub fn amperes(&self, watts: f64) -> f64 {
+        watts / (self.volts as f64 * self.phase_factor())
+    }
+
+    fn phase_factor(&self) -> f64 {
+        if self.phases == 3 { 3_f64.sqrt() } else { 1.0 }
+    }
+}

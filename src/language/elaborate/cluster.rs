@@ -1,0 +1,75 @@
+//! Builds the `cluster` and `control_plane` declarations.
+
+use super::*;
+use crate::language::design::Suggest as _;
+use crate::language::design::define::{Shaped as _, Source as _};
+
+impl Builder<'_, '_> {
+    pub(super) fn cluster(&self, r: &Reader<'_, '_>) -> Cluster {
+        let distribution: Distribution =
+            r.text("distribution").and_then(|name| Distribution::parse(&name)).unwrap_or_default();
+        let enum_value = |name: &str| Value::Word(name.into());
+        let own_cidr = distribution.profile().cidrs.and_then(|[pods, _]| pods.parse().ok());
+        let derived = [
+            ("pods", "cidr", Value::Cidr(own_cidr.unwrap_or(default_cidr(244)))),
+            ("cluster", "os", enum_value(distribution.own_os().as_str())),
+            ("pods", "cni", enum_value(distribution.own_network().as_str())),
+        ];
+        let r = r.with_derived(&derived);
+        let mut cluster = Cluster::read(&r);
+        // Other distributions have default CIDRs, and an existing cluster keeps its current CIDRs.
+        let needs_cidrs = !distribution.has_default_cidrs() && !distribution.is_platform();
+        if needs_cidrs && cluster.sound && !cluster.has(Existing::Kubernetes) {
+            cluster.pods.get_or_insert_with(|| r.default_group());
+            cluster.services.get_or_insert(default_cidr(96));
+        } else if let Some(pods) = r
+            .group("pods")
+            .filter(|pods| cluster.sound && !pods.node.broken && !pods.is_set("cidr"))
+        {
+            if own_cidr.is_none() || cluster.has(Existing::Kubernetes) {
+                r.require(&[needs::Missing::new("`cidr` in `pods`", "pods { cidr = … }")]);
+            } else if !pods.is_set("cni") {
+                self.lang.error(replaces_cni(&cluster));
+            }
+            cluster.sound = r.sound();
+        }
+        cluster
+    }
+
+    pub(super) fn control_plane(&self, r: &Reader<'_, '_>) -> ControlPlane {
+        if r.node.model.is_none() && r.value("hosts").is_none() && r.sound() {
+            self.lang.error(
+                Diagnostic::error("AIC0108", "the control plane needs `hosts`")
+                    .at(r.at().head, "`hosts` is not set")
+                    .help(
+                        "set `hosts = …`, or use `control_plane : managed` for a cloud \
+                        provider's control plane",
+                    ),
+            );
+            r.mark_unsound();
+        }
+        let mut control_plane = ControlPlane::read(r);
+        control_plane.drop_default_port();
+        if control_plane.etcd_hosts.is_empty() {
+            control_plane.etcd_hosts.clone_from(&control_plane.hosts);
+        }
+        control_plane
+    }
+}
+
+/// A `pods` block turns off the distribution's own CNI plugin, which must not happen unnoticed.
+fn replaces_cni(cluster: &Cluster) -> Diagnostic {
+    let message = format!(
+        "a `pods` block replaces the CNI plugin of {}, so it needs `cni`",
+        cluster.distribution
+    );
+    Diagnostic::error("AIC0108", message)
+        .at(cluster.at.field("pods"), "missing `cni`")
+        .suggest(cluster.at.edit("pods.cni", "cilium"))
+        .suggest(cluster.at.removal("pods"))
+}
+
+/// Returns `10.n.0.0/16`.
+fn default_cidr(n: u8) -> IpNet {
+    IpNet::new_assert(IpAddr::from([10, n, 0, 0]), 16)
+}

@@ -1,0 +1,215 @@
+//! Derives implicit pools and defaults that depend on several declarations.
+
+use super::*;
+
+/// Completes a design after all declarations are read. Fills in network settings, adds the control
+/// plane and storage pools, and marks declarations that refer to an unsound declaration. `defaults`
+/// is a pool with only default settings.
+pub(super) fn derive(design: &mut Design, defaults: &Pool) {
+    derive_networks(design);
+    number_rails(design);
+    derive_gateway_networks(design);
+    for interface in design.workloads.iter().filter(|w| w.sound).flat_map(|w| &w.interface) {
+        design.networks[interface.network].kept.push((interface.address, interface.address));
+    }
+    for ip in design.cluster.proxy.iter().flat_map(Proxy::ips) {
+        design.networks.iter_mut().for_each(|network| network.kept.push((ip, ip)));
+    }
+    keep_declared_addresses(design);
+    derive_pools(design, defaults);
+    derive_queue_gpus(design);
+    soundness::propagate(design);
+}
+
+fn derive_networks(design: &mut Design) {
+    let only = design.only_network();
+
+    let front = super::find_unique(&design.networks, |network| {
+        is_frontend(&design.fabrics[network.fabric])
+    })
+    .or_else(|| {
+        super::find_unique(&design.networks, |network| {
+            let fabric = &design.fabrics[network.fabric];
+            is_frontend(fabric)
+                && crate::language::design::hosts_of(&fabric.attach) == design.hosts.len()
+        })
+    })
+    .filter(|_| !design.cluster.distribution.is_cloud());
+    if let Some(pods) = &mut design.cluster.pods {
+        pods.network = pods.network.or(only).or(front);
+        if let Some(network) = pods.network.and_then(|n| design.networks.get_mut(n)) {
+            let gateway = match network.cidr {
+                IpNet::V4(net) => net.hosts().next().map(IpAddr::V4),
+                IpNet::V6(net) => net.hosts().next().map(IpAddr::V6),
+            };
+            network.gateway = network.gateway.or(gateway);
+            let overhead = pods.overhead(&network.cidr);
+            pods.mtu = pods.mtu.or(Some(network.ip_mtu(&design.fabrics) - overhead));
+        }
+    } else if let Some(network) = only.or_else(|| egress_network(design, front)) {
+        let network = &mut design.networks[network];
+        if let IpNet::V4(net) = network.cidr {
+            network.gateway = network.gateway.or(net.hosts().next().map(IpAddr::V4));
+        }
+    }
+}
+
+/// Reserves the addresses of each announced gateway in its network. If the design names no network,
+/// this is the network of the gateway's first BGP peer or address, or else the node network.
+fn derive_gateway_networks(design: &mut Design) {
+    let main = design.node_network().or_else(|| design.sole_routed_network());
+    for id in design.gateways.ids() {
+        let gateway = &design.gateways[id];
+        let on_link = match &gateway.bgp {
+            Some(bgp) => bgp.peers.first(),
+            None => gateway.addresses.first().map(|(first, _)| first),
+        };
+        let network = gateway.network.or_else(|| design.network_of(*on_link?)).or(main);
+        if let Some(network) = network.filter(|_| gateway.balancer.announces()) {
+            design.networks[network].kept.extend(gateway.kept());
+            design.gateways[id].network = Some(network);
+        }
+    }
+}
+
+/// Assigns rails to networks in declaration order, if pods need one network per rail and no network
+/// sets `rail` or `plane`.
+fn number_rails(design: &mut Design) {
+    let pools = design.pools.iter().filter_map(|pool| pool.rdma.as_ref());
+    let needing = pools.filter(|rdma| rdma.fabrics.len() == 1 && rdma.needs_networks(design));
+    for fabric in needing.map(|rdma| rdma.fabrics[0]).collect::<Vec<_>>() {
+        let is_front = design.node_network().is_some_and(|id| design.networks[id].fabric == fabric);
+        let networks: Vec<_> =
+            design.networks.iter_mut().filter(|network| network.fabric == fabric).collect();
+        if !is_front
+            && networks.iter().all(|network| network.rail.is_none() && network.plane.is_none())
+        {
+            networks.into_iter().zip(0..).for_each(|(network, rail)| network.rail = Some(rail));
+        }
+    }
+}
+
+/// If the design has only one queue, its quota defaults to all GPUs in its pools.
+fn derive_queue_gpus(design: &mut Design) {
+    let Some(id) = find_unique(&design.queues, |_| true) else { return };
+    let pools = design.queues[id].pools.iter();
+    let all: Option<i64> = pools.map(|pool| unshared_gpu_count(design, &design.pools[*pool])).sum();
+    let queue = &mut design.queues[id];
+    if let (None, Some(all)) = (queue.gpus, all) {
+        queue.gpus = Some(all);
+        queue.lend = queue.at.set("lend").map_or(all, |_| queue.lend);
+    }
+}
+
+/// Counts a pool's GPUs. Returns `None` if they are partitioned or shared.
+fn unshared_gpu_count(design: &Design, pool: &Pool) -> Option<i64> {
+    pool.gpu
+        .as_ref()
+        .filter(|gpu| gpu.mig.is_none() && gpu.sharing.is_none() && gpu.partitions() == 1)?;
+    Some(pool.hosts.iter().map(|host| design.hosts[*host].system.gpus().count() as i64).sum())
+}
+
+fn is_frontend(fabric: &Fabric) -> bool {
+    fabric.word() == FabricWord::Ethernet && !fabric.management
+}
+
+/// Picks the hosts' egress network if no network sets `gateway`: `front`, or else the untagged
+/// network.
+fn egress_network(design: &Design, front: Option<NetworkId>) -> Option<NetworkId> {
+    let is_plain = |network: &Network| is_frontend(&design.fabrics[network.fabric]);
+    let has_gateway =
+        design.networks.iter().any(|network| is_plain(network) && network.gateway.is_some());
+    let untagged =
+        super::find_unique(&design.networks, |network| is_plain(network) && network.vlan.is_none());
+    let applies =
+        design.lock.has(Defaults::IMPLIED_ROUTER) && !design.cluster.distribution.is_cloud();
+    front.or(untagged).filter(|_| applies && !has_gateway)
+}
+
+/// Creates pools for control plane and storage hosts that are in no declared pool. Later stages
+/// look up a host's labels and taints through its pool.
+fn derive_pools(design: &mut Design, defaults: &Pool) {
+    let mut taken = design.hosts.map(|_| false);
+    design.pools.iter().flat_map(|p| &p.hosts).for_each(|h| taken[*h] = true);
+    let mut new = Vec::new();
+    for mut pool in implicit_pools(design, defaults) {
+        pool.hosts.retain(|host| !std::mem::replace(&mut taken[*host], true));
+        // These pools have no declaration in which to lower the reservation.
+        let systems = pool.hosts.iter().map(|host| &design.hosts[*host].system);
+        let cores = systems.map(|system| system.threads() / system.threads_per_core().max(1)).min();
+        if cores.is_some_and(|cores| (2..=pool.reserved_cores).contains(&cores)) {
+            pool.reserved_cores = 1;
+        }
+        new.extend((!pool.hosts.is_empty()).then_some(pool));
+    }
+    design.pools.extend(new);
+    untaint_pools_for_operators(design);
+    // Nodes of an existing cluster get only the taints that the design sets explicitly.
+    if design.cluster.has(Existing::Kubernetes) {
+        design.pools.iter_mut().for_each(|pool| pool.taint &= pool.at.set("taint").is_some());
+    }
+}
+
+/// Returns one pool for the control plane and one per storage, with all of their hosts. The caller
+/// removes hosts that are in a declared pool.
+fn implicit_pools(design: &Design, defaults: &Pool) -> Vec<Pool> {
+    let control_plane = design.control_plane.iter().map(|plane| Pool {
+        name: "control-plane".into(),
+        hosts: plane.hosts.iter().chain(&plane.etcd_hosts).copied().collect(),
+        role: PoolRole::ControlPlane,
+        sound: plane.sound,
+        at: plane.at.clone(),
+        ..defaults.clone()
+    });
+    let storages = design.storages.iter().map(|storage| Pool {
+        name: storage.name.clone(),
+        hosts: storage.hosts().to_vec(),
+        role: PoolRole::Storage,
+        sound: storage.sound,
+        at: storage.at.clone(),
+        ..defaults.clone()
+    });
+    control_plane.chain(storages).map(|pool| Pool { taint: true, ..pool }).collect()
+}
+
+/// Operators and monitoring need untainted nodes, but GPU pools are tainted by default. If all
+/// declared pools have GPUs, removes the taint from pools that do not set `taint`.
+fn untaint_pools_for_operators(design: &mut Design) {
+    let mut declared: Vec<&mut Pool> =
+        design.pools.iter_mut().filter(|pool| pool.role == PoolRole::Declared).collect();
+    if declared.iter().all(|pool| pool.gpu.is_some()) {
+        let open = declared.iter_mut().filter(|pool| pool.at.set("taint").is_none());
+        open.for_each(|pool| pool.taint = false);
+    }
+}
+
+/// Keeps the allocator away from the servers that the design names by address.
+fn keep_declared_addresses(design: &mut Design) {
+    let cluster = &design.cluster;
+    let servers = design.storages.iter().filter_map(|storage| Some(&storage.file_server()?.server));
+    let mut declared = Vec::from_iter(
+        cluster
+            .ntp
+            .iter()
+            .chain(servers)
+            .filter_map(|text| crate::language::design::address_in(text)),
+    );
+    declared.extend(&cluster.dns);
+    if design.lock.has(Defaults::RESERVED_SITE_ADDRESSES) {
+        declared.extend(cluster.site_services().into_iter().flat_map(|service| service.addresses));
+    }
+
+    for ip in declared {
+        // A deployed host keeps its address, and a rule reports the conflict.
+        let is_locked = || {
+            design
+                .lock
+                .things
+                .values()
+                .any(|device| device.addresses.values().any(|own| *own == ip))
+        };
+        if let Some(id) = design.network_of(ip).filter(|_| !is_locked()) {
+            design.networks[id].kept.push((ip, ip));
+        }
+    }
+}

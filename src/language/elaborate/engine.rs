@@ -1,0 +1,182 @@
+//! Derives the container of a vLLM or SGLang server. Explicit fields and options take precedence.
+
+use super::Reader;
+use super::needs::Missing;
+use super::server::Server;
+use crate::language::design::define::Source;
+use crate::language::design::devices::Gpus;
+use crate::language::design::model_fit::{Verdict, fraction_for};
+use crate::language::design::{
+    Design, Engine, GpuVendor, Inference, ServedPort, Workload, WorkloadKind, gpu_choice,
+};
+use crate::support::base::Diagnostic;
+use crate::support::base::compact::Order as _;
+use crate::support::versions;
+
+pub(super) fn complete(design: &Design, workload: &mut Workload, r: &Reader<'_, '_>) {
+    let WorkloadKind::Inference(inference) = &mut workload.kind else { return };
+    inference.engine = inference.engine.or(inference.model.as_ref().map(|_| Engine::Vllm));
+    let Some(engine) = inference.engine else { return };
+    let ports = &mut inference.served.ports;
+    if ports.is_empty() {
+        ports.push(ServedPort {
+            number: 8000,
+            name: "http".into(),
+            key: "port.http".into(),
+            ..r.default_group()
+        });
+    }
+    ports.order_by_key(|port| port.name != "http");
+    ports[0].health.get_or_insert_with(|| "/health".into());
+    let inference = inference.clone();
+    if workload.image.is_empty()
+        && let Some(pool) = design.pool_of(workload)
+    {
+        match (engine, design.gpu_vendor(&design.pools[pool])) {
+            (_, GpuVendor::Nvidia) => workload.image = engine.record().image.into(),
+            (Engine::Vllm, GpuVendor::Amd) => workload.image = versions::VLLM_ROCM.into(),
+
+            _ => r.require(&[Missing::field("image")]),
+        }
+    }
+
+    let server = Server::resolve(design, workload, &inference, engine);
+    server.set_limits(workload, r.says("ephemeral"));
+    if workload.command.is_empty() {
+        if workload.args.is_empty() && !r.says("model") {
+            r.require(&[Missing::field("model")]);
+        }
+        set_command(workload, &inference, engine, &server);
+        workload.args.extend(share_option(design, workload, &inference, engine));
+    } else if let Some(span) = workload.at.set("context") {
+        let message =
+            format!("`context` has no effect, because workload `{}` sets `command`", workload.name);
+        let help = format!("add `{}` to the command, or remove `command`", engine.context_option());
+        r.lang.error(Diagnostic::error("AIC1022", message).at(span, "set here").help(help));
+    }
+    server.set_environment(workload);
+}
+
+fn set_command(workload: &mut Workload, inference: &Inference, engine: Engine, server: &Server) {
+    workload.command = engine.record().command.split(' ').map(str::to_owned).collect();
+    let has = |names: &[&str]| {
+        workload
+            .args
+            .iter()
+            .any(|arg| names.contains(&&*arg.split('=').next().unwrap_or(arg).replace('_', "-")))
+    };
+    let has_model = has(&["--model", "--model-path"])
+        || workload.args.first().is_some_and(|arg| !arg.starts_with('-'));
+    let model = inference.model.as_ref().filter(|_| !has_model).map(|model| match engine {
+        Engine::Vllm => model.hub.clone(),
+        Engine::Sglang => format!("--model-path={}", model.hub),
+    });
+    let mut options = server.options(workload);
+    let words: Vec<_> = workload.args.iter().flat_map(|arg| arg.split('=')).collect();
+    let degree = |names: &[&str]| {
+        words
+            .windows(2)
+            .find(|pair| names.contains(&&*pair[0].replace('_', "-")))
+            .and_then(|pair| pair[1].parse::<i64>().ok())
+            .filter(|degree| *degree > 0)
+    };
+    // If `args` sets one degree, the other degree uses the remaining GPUs.
+    let rest = |given, other: &[&str]| {
+        Some(workload.gpus.saturating_mul(workload.nodes) / degree(given)?)
+            .filter(|rest| *rest > 1)
+            .map(|rest| format!("{}={rest}", other[0]))
+    };
+    match [Engine::TENSOR, Engine::PIPELINE, Engine::DATA].map(has) {
+        [false, false, false] => options.extend(parallel_options(workload, inference)),
+        [true, false, false] => options.extend(rest(Engine::TENSOR, Engine::PIPELINE)),
+        [false, true, false] => options.extend(rest(Engine::PIPELINE, Engine::TENSOR)),
+        [false, false, true] => options.extend(rest(Engine::DATA, Engine::TENSOR)),
+        _ => {}
+    }
+    if !has(Engine::EXPERT) && !has(Engine::ALL_EXPERTS) {
+        let derived = |names: &[&str]| {
+            let value =
+                options.iter().find_map(|option| option.strip_prefix(names[0])?[1..].parse().ok());
+            degree(names).or(value).unwrap_or(1)
+        };
+        let data = if engine == Engine::Vllm { derived(Engine::DATA) } else { 1 };
+        let ranks = derived(Engine::TENSOR).saturating_mul(data);
+        let least =
+            inference.model.as_ref().map_or(1, |model| model.least_expert_parallelism(ranks));
+        let groups = inference.parallel.as_ref().map_or(1, |parallel| parallel.expert).max(least);
+        options.extend((groups > 1).then(|| match engine {
+            Engine::Vllm => Engine::ALL_EXPERTS[0].to_owned(),
+            Engine::Sglang => format!("{}={groups}", Engine::EXPERT[0]),
+        }));
+    }
+    options.retain(|option| !has(&[option.split('=').next().unwrap_or(option)]));
+
+    let named = words.windows(2).find(|pair| pair[0] == "--model").map(|pair| pair[1]);
+    let hub = model.as_deref().or(named).or(words.first().copied().filter(|_| has_model));
+    if let Some(hub) = hub.filter(|_| !has(&["--served-model-name"])) {
+        options.extend(server.names(hub));
+    }
+    workload.args = model.into_iter().chain(workload.args.drain(..)).chain(options).collect();
+}
+
+fn parallel_options(workload: &Workload, inference: &Inference) -> Vec<String> {
+    let (tensor, pipeline) =
+        inference.model.as_ref().map_or((workload.gpus, workload.nodes), |model| {
+            model.parallelism(workload.gpus, workload.nodes)
+        });
+    let degrees = inference.parallel.as_ref().map_or([tensor, pipeline, 1], |parallel| {
+        // The engines divide the experts between GPUs that another degree has already counted.
+        let rest = (workload.gpus.saturating_mul(workload.nodes) / parallel.dense().max(1))
+            .clamp(1, parallel.expert.max(1));
+        [parallel.tensor.saturating_mul(rest), parallel.pipeline, parallel.data]
+    });
+    [Engine::TENSOR, Engine::PIPELINE, Engine::DATA]
+        .into_iter()
+        .zip(degrees)
+        .filter(|(_, degree)| *degree > 1)
+        .map(|(names, degree)| format!("{}={degree}", names[0]))
+        .collect()
+}
+
+/// The option that keeps a server within its share of a shared GPU.
+fn share_option(
+    design: &Design,
+    workload: &Workload,
+    inference: &Inference,
+    engine: Engine,
+) -> Option<String> {
+    let pool = &design.pools[design.pool_of(workload)?];
+    let gpus = Gpus::of(design, pool).filter(|gpus| gpus.replicas() > 1)?;
+    let is_limit = |arg: &String| {
+        let mut names = Engine::MEMORY_FRACTION.iter().chain(&[SGLANG_TOKENS]);
+        names.any(|name| arg.replace('_', "-").starts_with(name))
+    };
+    if workload.uses_no_gpu() || workload.args.iter().any(is_limit) {
+        return None;
+    }
+
+    let models =
+        gpu_choice::models(design, workload, pool).unwrap_or_else(|| design.gpu_models(pool));
+    let smallest = models.into_iter().min_by_key(|model| model.memory.value)?;
+    let memory = gpus.memory(smallest, workload.mig_profile());
+    let serving = inference
+        .model
+        .as_ref()
+        .and_then(|model| gpu_choice::serving(workload, engine, model, memory));
+
+    let fraction = fraction_for(memory.pods);
+    match (engine, serving) {
+        // AIC1023 reports this. A limit would stop a server that still has a GPU to itself.
+        (_, Some(serving)) if serving.verdict() == Verdict::TooLarge => None,
+        (Engine::Vllm, _) => Some(format!("{}={fraction}", Engine::MEMORY_FRACTION[0])),
+        // SGLang takes its fraction of the free memory, which depends on the pods that started
+        // earlier.
+        (Engine::Sglang, Some(serving)) if serving.kv_tokens()[0] > 0 => {
+            Some(format!("{SGLANG_TOKENS}={}", serving.kv_tokens()[0]))
+        }
+        (Engine::Sglang, _) => Some(format!("{}={fraction}", Engine::MEMORY_FRACTION[1])),
+    }
+}
+
+/// The option that limits the KV cache of SGLang.
+const SGLANG_TOKENS: &str = "--max-total-tokens";

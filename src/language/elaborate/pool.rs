@@ -1,0 +1,59 @@
+//! Builds `pool` declarations.
+
+use super::*;
+use crate::language::design::define::{Shaped as _, Source as _};
+
+/// The only driver branch that supports all GPUs from Pascal to Blackwell. Changing it requires a
+/// new generation of defaults.
+const NVIDIA_DRIVER: u32 = 580;
+
+/// The last AMD driver whose version number matches ROCm's.
+const AMD_DRIVER: &str = "7.0";
+
+impl Builder<'_, '_> {
+    /// Returns a pool with only schema defaults, as a template for implicit pools.
+    pub(super) fn default_pool(&self) -> Pool {
+        let node = Rc::new(Node::empty(&Pool::SHAPE, Span::default(), "".into()));
+        Pool::read(&self.reader(node, &Cell::new(true)))
+    }
+
+    pub(super) fn pool(&self, design: &Design, r: &Reader<'_, '_>) -> Pool {
+        let hosts: Vec<HostId> = r.ids("hosts").unwrap_or_default();
+        let model = hosts.first().and_then(|host| design.hosts[*host].system.gpu_model());
+        // A newer operating system can lack an image of the usual branch.
+        let oldest = design.cluster.os.oldest_nvidia_branch();
+        let nvidia = oldest.map_or(NVIDIA_DRIVER, |oldest| oldest.max(NVIDIA_DRIVER)).to_string();
+        let driver = match model.and_then(|gpu| GpuVendor::parse(gpu.product.vendor.as_ref()?)) {
+            Some(GpuVendor::Nvidia) => Some(nvidia.as_str()),
+            Some(GpuVendor::Amd) => Some(AMD_DRIVER),
+            Some(GpuVendor::Intel) | None => None,
+        };
+        if driver.is_none()
+            && model.is_some()
+            && r.group("gpu").is_some_and(|group| !group.is_set("driver"))
+        {
+            r.require(&[needs::Missing::new("a `driver`", "gpu { driver = … }")]);
+        }
+        let is_implied = driver.is_some() && self.lock.has(Defaults::IMPLIED_GPU_TAINT);
+        let hosts = Value::Int(hosts.len() as i64);
+        let derived = [
+            ("pool", "taint", Value::Bool(is_implied || r.node.group("gpu").is_some())),
+            ("gpu", "driver", Value::Text(driver.unwrap_or(&nvidia).into())),
+            ("nodes", "min", hosts.clone()),
+            ("nodes", "max", hosts),
+        ];
+        let r = r.with_derived(&derived);
+        let mut pool = Pool::read(&r);
+        pool.gpu = pool.gpu.or_else(|| is_implied.then(|| r.default_group()));
+        if let Some((rdma, group)) =
+            pool.rdma.as_mut().zip(r.group("rdma")).filter(|(_, group)| !group.is_set("fabric"))
+        {
+            rdma.fabrics.extend(group.id_or_only("fabric", || {
+                needs::Choice::of_rails(design, "rdma.fabric", |host| {
+                    pool.hosts.first() == Some(&host)
+                })
+            }));
+        }
+        Pool { sound: r.sound() && !pool.hosts.is_empty(), ..pool }
+    }
+}

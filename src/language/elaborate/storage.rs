@@ -1,0 +1,16 @@
+//! Builds `storage` declarations.
+
+use super::*;
+use crate::language::design::define::{Shaped as _, Source as _};
+
+impl Builder<'_, '_> {
+    pub(super) fn storage(&self, design: &Design, r: &Reader<'_, '_>) -> Storage {
+        let network = r.value("network").unwrap_or(Value::Poison);
+        let hosts: Vec<HostId> = r.ids("hosts").unwrap_or_default();
+        let machine = |host: &HostId| design.hosts[*host].machine.unwrap_or(*host);
+        let machines: std::collections::BTreeSet<HostId> = hosts.iter().map(machine).collect();
+        let replicas = Value::Int(machines.len().clamp(1, 3) as i64);
+        let derived = [("storage", "cluster_network", network), ("storage", "replicas", replicas)];
+        Storage::read(&r.with_derived(&derived))
+    }
+}

@@ -1,0 +1,330 @@
+//! Builds `queue` and `workload` declarations.
+
+use super::needs::Missing;
+use super::*;
+use crate::language::design::define::{Shaped as _, Source as _};
+use crate::language::design::devices::Gpus;
+use crate::language::design::gpu_choice;
+
+/// The default size of `/dev/shm`, which NCCL and data loaders use to exchange data. The container
+/// runtime default of 64 MiB is too small for them.
+const SHM: i128 = 16 << 30;
+
+impl Builder<'_, '_> {
+    pub(super) fn queue(&self, design: &Design, r: &Reader<'_, '_>) -> Queue {
+        let names_pools = r.is_set("pool") || !r.groups("quota").is_empty();
+        let default_pools = if names_pools { Vec::new() } else { gpu_pools(design, r) };
+        let derived = [
+            ("queue", "lend", Value::Int(r.int("gpus").unwrap_or(0))),
+            ("queue", "namespace", Value::Text(r.name().into())),
+        ];
+        let mut queue = Queue::read(&r.with_derived(&derived));
+        queue.pools.extend(default_pools);
+        drop_empty_subjects(&mut queue, r);
+        if queue.sound && !queue.quotas.is_empty() {
+            sum_quotas(&mut queue);
+        }
+        queue
+    }
+
+    pub(super) fn workload(&self, design: &Design, r: &Reader<'_, '_>) -> Workload {
+        let (queue, pool) = queue_and_pool(design, r);
+        let is_placed = queue.is_some() || pool.is_some();
+        let choices = if is_placed { Vec::new() } else { places(design, r) };
+        r.require_one_of(&missing_fields(r, is_placed), &choices);
+        let mut workload = self.workload_in(design, r, queue, pool);
+        let mut used = self.gpus_in_pool.borrow_mut();
+        let choices = queue.and_then(|id| design.queues.get(id)).filter(|queue| {
+            queue.pools.len() > 1
+                && pool.is_none()
+                && workload.sound
+                && workload.word() != WorkloadWord::Manifest
+        });
+        let chosen = choices.and_then(|queue| {
+            gpu_choice::pool(design, &workload, queue, |id| used.get(&id).copied().unwrap_or(0))
+        });
+        if chosen.is_some() && chosen != design.pool_of(&workload) {
+            // Several defaults depend on the pool.
+            workload = self.workload_in(design, r, queue, chosen);
+        }
+        if let Some(pool) = design.pool_of(&workload).filter(|_| design.pools.len() > 1) {
+            let gpus = used.entry(pool).or_default();
+            *gpus = gpus.saturating_add(gpu_choice::total_gpus(&workload));
+        }
+        workload
+    }
+
+    fn workload_in(
+        &self,
+        design: &Design,
+        r: &Reader<'_, '_>,
+        queue: Option<QueueId>,
+        pool_id: Option<PoolId>,
+    ) -> Workload {
+        let pool = pool_id
+            .or_else(|| design.queues.get(queue?)?.pools.first().copied())
+            .map(|id| &design.pools[id]);
+        let namespace = queue.map(|id| &design.queues[id].namespace);
+        let gpus = r.int("gpus").unwrap_or_else(|| default_gpus(design, pool, r));
+        let replicas =
+            r.group("parallel").map_or(1, |parallel| data_parallelism(r, &parallel, gpus));
+        let mut derived = vec![
+            ("workload", "nodes", Value::Int(1)),
+            ("workload", "gpus", Value::Int(gpus)),
+            ("parallel", "data", Value::Int(replicas)),
+            (
+                "workload",
+                "rdma",
+                Value::Bool(wants_rdma(r) && pool.is_some_and(|p| p.rdma.is_some())),
+            ),
+            ("workload", "namespace", Value::Text(namespace.unwrap_or(&r.name()).as_str().into())),
+            ("checkpoint", "readers", Value::Int(replicas)),
+            ("disruption", "max_unavailable", Value::Int(1)),
+        ];
+        derived.extend(r.group("model").iter().flat_map(trained_model));
+        if has_engine(r) {
+            let share = gpus.clamp(1, 1024);
+            derived.extend([
+                ("workload", "cpu", Value::Int(4 * share)),
+                (
+                    "workload",
+                    "memory",
+                    Value::Quantity(Quantity::gibibytes(i128::from(24 * share) << 30)),
+                ),
+            ]);
+        }
+        let mut workload =
+            Workload { queue, pool: pool_id, ..Workload::read(&r.with_derived(&derived)) };
+        super::engine::complete(design, &mut workload, r);
+        read_files(&mut workload, r);
+        let shares =
+            pool.is_some_and(|pool| design.gpu_models(pool).iter().any(|gpu| gpu.shared_memory));
+        if let Some(taken) = workload.gpu_memory.filter(|_| shares) {
+            workload.memory.value += taken.value;
+        }
+        let is_ray = workload
+            .training()
+            .is_some_and(|training| training.form == crate::language::design::TrainingForm::Rayjob);
+        let has_gpu = workload.slice.is_some()
+            || workload.gpus > 0
+            || workload.roles().iter().any(|role| role.gpus > 0);
+        // A volume would hide the shared memory through which the pod reaches the MPS daemon.
+        if has_gpu && pool.and_then(|pool| Gpus::of(design, pool)).is_some_and(Gpus::uses_mps) {
+            workload.shm = None;
+        } else if design.lock.has(crate::language::design::Defaults::GPU_SHARED_MEMORY)
+            && workload.word() != WorkloadWord::Manifest
+            && (is_ray || has_gpu && !needs_shared_memory(&workload))
+        {
+            let memory = workload
+                .roles()
+                .iter()
+                .map(|role| role.memory.whole())
+                .max()
+                .unwrap_or(workload.memory.whole());
+            workload.shm.get_or_insert(Quantity::bytes(memory / 2));
+        } else if needs_shared_memory(&workload) {
+            workload.shm = workload.shm.or(Some(Quantity::bytes(SHM)));
+        }
+        workload
+    }
+}
+
+/// The pools of a queue that names none.
+fn gpu_pools(design: &Design, r: &Reader<'_, '_>) -> Vec<PoolId> {
+    let with_gpus = design.pools.with_ids().filter(|(_, pool)| pool.gpu.is_some());
+    let pools = Vec::from_iter(with_gpus.map(|(id, _)| id));
+    if !pools.is_empty() {
+        return pools;
+    }
+
+    let candidates = design.pools.with_ids().map(|(id, pool)| (id, pool.at.path())).collect();
+    Vec::from_iter(r.id_or_only("pool", || needs::Choice { path: "pool", candidates }))
+}
+
+/// Adds the pools of the `quota` blocks to the queue, and sets its totals.
+fn sum_quotas(queue: &mut Queue) {
+    for quota in &queue.quotas {
+        if !queue.pools.contains(&quota.pool) {
+            queue.pools.push(quota.pool);
+        }
+    }
+    queue.gpus = Some(queue.quotas.iter().map(|quota| quota.gpus).sum());
+    queue.borrow = queue.quotas.iter().map(|quota| quota.borrow).sum();
+    queue.lend = queue.quotas.iter().map(|quota| quota.lend.unwrap_or(quota.gpus)).sum();
+}
+
+/// The queues that a job can name, or the pools that a server can.
+fn places<'a>(design: &'a Design, r: &Reader<'_, '_>) -> Vec<(&'static str, &'a str)> {
+    if matches!(r.kind(), Some(WorkloadWord::Training | WorkloadWord::Batch))
+        && !design.queues.is_empty()
+    {
+        return design.queues.iter().map(|queue| ("queue", queue.at.path())).collect();
+    }
+    let needs_gpus = r.kind() != Some(WorkloadWord::Service) || r.int("gpus") > Some(0);
+    design
+        .pools
+        .iter()
+        .filter(|pool| pool.gpu.is_some() == needs_gpus)
+        .map(|pool| ("pool", pool.at.path()))
+        .collect()
+}
+
+fn missing_fields(r: &Reader<'_, '_>, is_placed: bool) -> Vec<Missing> {
+    let Some(kind) = r.kind().filter(|_| !r.node.broken) else { return Vec::new() };
+    let placed = kind == WorkloadWord::Manifest || is_placed;
+    if !r.sound() {
+        return Vec::new();
+    }
+    let placement = (!placed).then(|| Missing::new("`queue` or `pool`", "queue = …"));
+    let fields =
+        required_fields(r, kind).into_iter().filter(|field| !r.is_set(field)).map(Missing::field);
+    placement.into_iter().chain(fields).collect()
+}
+
+/// Returns the workload's queue and pool. If neither is set, uses the only candidate.
+fn queue_and_pool(design: &Design, r: &Reader<'_, '_>) -> (Option<QueueId>, Option<PoolId>) {
+    let is_job = matches!(r.kind(), Some(WorkloadWord::Training | WorkloadWord::Batch));
+    if r.is_set("queue") || r.is_set("pool") || r.kind() == Some(WorkloadWord::Manifest) {
+        (r.id("queue"), r.id("pool"))
+    } else if is_job && !design.queues.is_empty() {
+        (find_unique(&design.queues, |_| true), None)
+    } else {
+        let with_gpus = r.kind() == Some(WorkloadWord::Training)
+            || r.int("gpus") > Some(0)
+            || has_engine(r)
+            || r.node.group("role").is_some()
+            || r.node.group("gpu").is_some();
+        (
+            None,
+            find_unique(&design.pools, |_| true)
+                .or_else(|| find_unique(&design.pools, |pool| pool.gpu.is_some() == with_gpus)),
+        )
+    }
+}
+
+fn required_fields(r: &Reader<'_, '_>, kind: WorkloadWord) -> Vec<&'static str> {
+    if kind == WorkloadWord::Manifest || has_engine(r) {
+        return Vec::new();
+    }
+    // If a workload has roles, each role sets `cpu` and `memory`.
+    let resources: &[&str] = if r.node.group("role").is_some() { &[] } else { &["cpu", "memory"] };
+    let nodes = (kind == WorkloadWord::Training).then_some("nodes");
+    ["image"].into_iter().chain(resources.iter().copied()).chain(nodes).collect()
+}
+
+/// Returns the default GPUs per pod: all GPUs of a node for training, and 0 for other workloads.
+fn default_gpus(design: &Design, pool: Option<&Pool>, r: &Reader<'_, '_>) -> i64 {
+    let sliced = r.group("gpu").is_some_and(|slice| slice.text("mig").is_some());
+    let hosts = pool.iter().flat_map(|pool| pool.unlike_hosts());
+    if r.kind() != Some(WorkloadWord::Training) || sliced {
+        return (has_engine(r) && !sliced).into();
+    }
+    hosts.map(|host| design.hosts[*host].system.gpus().count() as i64).min().unwrap_or(0)
+}
+
+/// Returns the data-parallel degree. For training, it defaults to the total GPU count divided by
+/// the product of the other degrees.
+fn data_parallelism(r: &Reader<'_, '_>, parallel: &Reader<'_, '_>, gpus: i64) -> i64 {
+    let degrees = ["tensor", "pipeline", "context", "expert"].into_iter();
+    let per_replica =
+        degrees.filter_map(|degree| parallel.int(degree)).fold(1, i64::saturating_mul);
+    let total = r.int("nodes").unwrap_or(1).saturating_mul(gpus);
+    let divides =
+        r.kind() == Some(WorkloadWord::Training) && total.checked_rem(per_replica) == Some(0);
+    parallel.int("data").unwrap_or_else(|| if divides { (total / per_replica).max(1) } else { 1 })
+}
+
+/// Returns whether the workload's pods communicate with each other over the fabric.
+fn wants_rdma(r: &Reader<'_, '_>) -> bool {
+    let is_multi_node = |part: &Reader<'_, '_>| part.int("nodes").unwrap_or(0) > 1;
+    let uses_rdma = |transfer: Reader<'_, '_>| {
+        transfer.text("network").as_deref() == Some(KvNetwork::Rdma.as_str())
+    };
+    match r.kind().unwrap_or_default() {
+        WorkloadWord::Training => true,
+        WorkloadWord::Inference => {
+            is_multi_node(r)
+                || r.groups("role").iter().any(is_multi_node)
+                || r.group("kv_transfer").is_some_and(uses_rdma)
+        }
+        WorkloadWord::Batch | WorkloadWord::Service | WorkloadWord::Manifest => false,
+    }
+}
+
+/// Returns whether a workload needs more shared memory than the container runtime default. NCCL
+/// uses shared memory with multiple GPUs and with RDMA.
+fn needs_shared_memory(workload: &Workload) -> bool {
+    let is_multi_gpu = workload.gpus > 1 || workload.roles().iter().any(|role| role.gpus > 1);
+    (workload.rdma || is_multi_gpu) && workload.word() != WorkloadWord::Manifest
+}
+
+fn has_engine(r: &Reader<'_, '_>) -> bool {
+    r.kind() == Some(WorkloadWord::Inference) && (r.is_set("model") || r.is_set("engine"))
+}
+
+/// The defaults of a training job's `model` block.
+fn trained_model(r: &Reader<'_, '_>) -> Vec<(&'static str, &'static str, Value)> {
+    let base = r.language_model("base").unwrap_or_default();
+    let has_shape = r.is_set("base") && !base.doubts.iter().any(|(_, field)| *field == "config");
+    let missing = ["parameters", "layers", "hidden"]
+        .into_iter()
+        .filter(|field| !r.node.broken && !has_shape && !r.is_set(field));
+    r.require(&missing.map(Missing::field).collect::<Vec<_>>());
+    let parameters = r.int("parameters").unwrap_or(base.parameters);
+    let active = r.int("parameters").or(base.active).unwrap_or(base.parameters);
+    let sizes = [
+        ("parameters", base.parameters),
+        ("active", active),
+        ("layers", base.layers),
+        ("hidden", base.hidden),
+    ];
+    let mut defaults = Vec::from(sizes.map(|(field, number)| ("model", field, Value::Int(number))));
+
+    // For experts, this is the median of the published BF16 runs in tests/data/sizing.
+    let percent = if r.int("active").unwrap_or(active) < parameters { 26 } else { 40 };
+    let efficiency = Quantity {
+        unit: crate::support::base::quantity::find_unit("%"),
+        ..Quantity::new(Rational::new(percent, 100), Dimension::Ratio)
+    };
+    defaults.push(("model", "efficiency", Value::Quantity(efficiency)));
+    defaults
+}
+
+fn read_files(workload: &mut Workload, r: &Reader<'_, '_>) {
+    for path in &mut workload.files {
+        *path = path.trim_start_matches("./").into();
+        match r.lang.include_bytes(path, 2 << 20).map(String::from_utf8) {
+            Ok(Ok(text)) => workload.file_contents.push(text.into()),
+            Ok(Err(binary)) => {
+                workload.binary_files.insert(workload.file_contents.len(), binary.into_bytes());
+                workload.file_contents.push("".into());
+            }
+            Err(missing) => r.lang.error(
+                crate::support::base::Diagnostic::error("AIC1022", missing.why)
+                    .at(workload.at.field("files"), "listed here")
+                    .help("use a path relative to the project root"),
+            ),
+        }
+    }
+}
+
+/// A RoleBinding cannot name an empty subject, so it is left out.
+fn drop_empty_subjects(queue: &mut Queue, r: &Reader<'_, '_>) {
+    for (field, noun, names) in
+        [("users", "user", &mut queue.users), ("groups", "group", &mut queue.groups)]
+    {
+        names.retain(|name| !name.trim().is_empty());
+        for value in r.list(field) {
+            if matches!(&value, Value::Text(name) if name.trim().is_empty()) {
+                let at = r.lang.origin(&value).unwrap_or(queue.at.field(field));
+                let message =
+                    format!("a {noun} of queue `{}` has no name, and gets no access", queue.name);
+                r.lang.error(
+                    crate::support::base::Diagnostic::warning("AIC0202", message)
+                        .at(at, "empty")
+                        .help("fill in the name"),
+                );
+            }
+        }
+    }
+}

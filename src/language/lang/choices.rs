@@ -1,0 +1,420 @@
+//! Completion candidates. The editor inserts a marker at the cursor, and the checker records the
+//! valid names when it reaches the marker.
+
+use super::types::wanted_kinds;
+use super::value::{Binding, BindingKind, Declaration, Entry, Env, FrameKind, Node};
+use super::{Lang, builtins, kinds, stdlib};
+use crate::language::design::catalog;
+use crate::language::schema::{Field, Group, Model, Models, Need, Repeat, Shape, Type};
+use crate::language::syntax::ast::ItemKind;
+use crate::support::base::quantity::UNITS;
+use crate::support::base::{FileId, Span};
+
+/// The identifier that marks the cursor position. No declaration has this name.
+pub const CURSOR: &str = "aic_cursor";
+
+/// The keywords that can start an item in a body.
+const ITEM_KEYWORDS: [(&str, &str); 4] = [
+    ("if", "Includes items only if a condition is true."),
+    ("for", "Repeats items for each element."),
+    ("let", "Declares a named value."),
+    ("assert", "Reports an error with a custom message if a condition is false."),
+];
+
+/// The category of a completion candidate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ChoiceKind {
+    /// A kind of declaration.
+    Kind,
+    /// A field.
+    Field,
+    /// A group of fields.
+    Group,
+    /// An enum value or model.
+    Word,
+    /// A name declared in the design.
+    Name,
+    /// A standard library product that the file does not import yet.
+    Product,
+    /// A member of the expression before the dot.
+    Member,
+    /// A function.
+    Function,
+    /// A language keyword.
+    Keyword,
+    /// A unit suffix for a number.
+    Unit,
+}
+
+/// A completion candidate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Choice {
+    /// The label.
+    pub word: String,
+    /// The category.
+    pub kind: ChoiceKind,
+    /// The documentation.
+    pub doc: String,
+    /// The snippet to insert, with placeholders such as `$1`.
+    pub form: String,
+    /// Whether this is a field that must be set.
+    pub is_required: bool,
+}
+
+impl Choice {
+    fn new(word: impl Into<String>, kind: ChoiceKind, doc: impl Into<String>) -> Self {
+        let word = word.into();
+        Self { form: word.clone(), word, kind, doc: doc.into(), is_required: false }
+    }
+}
+
+/// The position of the cursor marker.
+#[derive(Clone, Copy)]
+struct Cursor {
+    file: FileId,
+    at: u32,
+}
+
+impl Cursor {
+    fn is_in(self, span: Span) -> bool {
+        span.touches(self.file, self.at)
+    }
+
+    /// The same offset in the file that contains `declaration`.
+    fn in_file_of(self, declaration: &Declaration) -> Self {
+        Self { file: declaration.block.head.file, ..self }
+    }
+}
+
+impl Lang<'_> {
+    /// Records the candidates if `word` is the cursor marker and none are recorded yet.
+    pub(super) fn offer(&self, word: &str, choices: impl FnOnce() -> Vec<Choice>) {
+        if self.record_references && word == CURSOR && self.choices.borrow().is_empty() {
+            let candidates = choices();
+            *self.choices.borrow_mut() = candidates;
+        }
+    }
+
+    /// The completion candidates, if evaluation has reached the cursor.
+    pub fn offered(&self) -> Option<Vec<Choice>> {
+        Some(self.choices.borrow().clone()).filter(|choices| !choices.is_empty())
+    }
+
+    /// Evaluates only the item at the cursor, which usually finds the candidates. Returns true if
+    /// further evaluation cannot find any.
+    pub fn read_cursor(&self) -> bool {
+        let Some(cursor) = self.cursor() else { return false };
+        let modules = 1..self.modules.borrow().len();
+        // Visit every module, without short-circuiting.
+        let read: Vec<bool> = modules.map(|id| self.read_module(id, cursor)).collect();
+        read.contains(&true)
+    }
+
+    fn cursor(&self) -> Option<Cursor> {
+        let map = self.map.borrow();
+        map.iter()
+            .find_map(|(file, source)| Some(Cursor { file, at: source.text.find(CURSOR)? as u32 }))
+    }
+
+    fn read_module(&self, id: usize, cursor: Cursor) -> bool {
+        let module = self.modules.borrow()[id].clone();
+        // An item that failed to parse, such as a `let` without a value, expects a new name.
+        let broken = module
+            .items
+            .iter()
+            .any(|item| cursor.is_in(item.span) && matches!(item.kind, ItemKind::Broken { .. }));
+        for entry in module.asserts.borrow().iter() {
+            self.read_assert(entry, cursor);
+        }
+        let bindings = module.bindings.borrow().all.clone();
+        bindings.iter().fold(broken, |read, binding| self.read_name(binding, id, cursor) || read)
+    }
+
+    /// Evaluates a top-level binding if it contains the cursor.
+    fn read_name(&self, binding: &Binding, module: usize, cursor: Cursor) -> bool {
+        match &binding.kind {
+            _ if binding.span.file != cursor.file => false,
+            BindingKind::Declaration(declaration) if cursor.is_in(declaration.block.whole()) => {
+                self.read_declaration(declaration, cursor)
+            }
+            BindingKind::Let { value, .. } if cursor.is_in(value.span) => {
+                self.binding_value(binding, module);
+                true
+            }
+            _ => false,
+        }
+    }
+
+    /// Resolves the names in an assert if it contains the cursor. The result and any planned values
+    /// are not available until the design is planned.
+    fn read_assert(&self, entry: &Entry, cursor: Cursor) -> bool {
+        let here = cursor.is_in(entry.item().span);
+        if let (true, ItemKind::Assert { condition, message }) = (here, &entry.item().kind) {
+            self.eval(condition, &entry.env, Some(&Type::Bool));
+            message.iter().for_each(|message| drop(self.eval(message, &entry.env, None)));
+        }
+        here
+    }
+
+    /// Evaluates the first element of a declaration.
+    fn read_declaration(&self, declaration: &Declaration, cursor: Cursor) -> bool {
+        if declaration.is_product() {
+            self.product_of(declaration);
+            return false;
+        }
+        let Some(first) = self.elements(declaration).first().copied() else { return true };
+        let node = self.node_of(first);
+        let cursor = cursor.in_file_of(declaration);
+        self.read_fields(&node, cursor)
+            && node.children.iter().all(|child| self.read_declaration(child, cursor))
+    }
+
+    fn read_fields(&self, node: &Node, cursor: Cursor) -> bool {
+        for (name, _) in node.fields.iter().filter(|(_, slot)| cursor.is_in(slot.span)) {
+            self.field(node, name);
+        }
+        !node.asserts.iter().any(|entry| self.read_assert(entry, cursor))
+            && node.groups.iter().all(|(_, group)| self.read_fields(group, cursor))
+    }
+
+    /// The candidates for a value of the expected type: its enum values, or the names in scope.
+    pub(super) fn value_choices(&self, env: &Env, want: Option<&Type>) -> Vec<Choice> {
+        match want {
+            Some(Type::Word(words)) => {
+                from_words(words.iter().map(|word| (*word, "")), ChoiceKind::Word)
+            }
+            Some(Type::Bool) => from_words([("true", ""), ("false", "")], ChoiceKind::Word),
+            Some(Type::List(element)) => self.value_choices(env, Some(element)),
+            _ => self.names_in_scope(env, want),
+        }
+    }
+
+    /// The disks of the hosts that the enclosing declaration names, or else of all hosts.
+    pub(super) fn disk_choices(&self, env: &Env) -> Vec<Choice> {
+        let owner = env.frames().find_map(|frame| {
+            if let FrameKind::Element { object, .. } = frame { *object } else { None }
+        });
+        let named = owner.and_then(|owner| self.field(&self.node_of(owner), "hosts"));
+        let hosts: Vec<_> = match named.as_ref().and_then(|value| value.selection()) {
+            Some(hosts) => hosts.flat().filter_map(|host| host.object()).collect(),
+            None => self.objects_of(kinds::HOST).iter().map(|host| host.id).collect(),
+        };
+
+        let names = std::collections::BTreeSet::from_iter(
+            hosts.into_iter().flat_map(|host| self.device_names(host, "disk")),
+        );
+        names
+            .into_iter()
+            .filter(|name| name != "boot")
+            .map(|name| Choice::new(name, ChoiceKind::Member, "A disk of the hosts."))
+            .collect()
+    }
+
+    fn names_in_scope(&self, env: &Env, want: Option<&Type>) -> Vec<Choice> {
+        let wanted = wanted_kinds(want);
+        let mut out = units(want);
+        for frame in env.frames() {
+            match frame {
+                FrameKind::Variable(name, _) if wanted.is_empty() => {
+                    out.push(Choice::new(&**name, ChoiceKind::Name, ""));
+                }
+                FrameKind::Body(bindings) if wanted.is_empty() => {
+                    out.extend(
+                        bindings
+                            .iter()
+                            .map(|binding| from_binding(binding, binding.docs.join("\n"))),
+                    );
+                }
+                FrameKind::System(parts) if !matches!(want, Some(Type::Product(_))) => {
+                    for parts in parts.upgrade().iter() {
+                        out.extend(parts.borrow().names.keys().map(|name| {
+                            Choice::new(&**name, ChoiceKind::Member, "A device of this system.")
+                        }));
+                    }
+                }
+                FrameKind::Module(module) => self.names_of_file(*module, &wanted, want, &mut out),
+                _ => {}
+            }
+        }
+        if wanted.is_empty() {
+            out.extend(functions());
+        }
+        out
+    }
+
+    /// Adds the file's matching names and the products that it could import.
+    fn names_of_file(
+        &self,
+        module: usize,
+        wanted: &[&str],
+        want: Option<&Type>,
+        out: &mut Vec<Choice>,
+    ) {
+        let bindings = self.all_bindings(module);
+        out.extend(bindings.iter().filter_map(|binding| matching_choice(binding, wanted, want)));
+        if let Some(Type::Product(kind)) = want {
+            let more: Vec<Choice> = stdlib::of_kind(kind)
+                .filter(|name| out.iter().all(|choice| choice.word != *name))
+                .map(|name| from_std(name, kind))
+                .collect();
+            out.extend(more);
+        }
+    }
+}
+
+/// The candidate for a top-level binding, if it matches one of the wanted kinds.
+fn matching_choice(binding: &Binding, wanted: &[&str], want: Option<&Type>) -> Option<Choice> {
+    let (fits, label) = match &binding.kind {
+        BindingKind::Declaration(declaration) => {
+            let kind = declaration.shape.name;
+            let fits = wanted.is_empty() || wanted.contains(&kind) || leads_to(kind, wanted, want);
+            (fits, kind)
+        }
+        BindingKind::Import { std: true, .. } => {
+            (wanted.iter().any(|kind| stdlib::is_kind(&binding.name, kind)), "imported")
+        }
+        BindingKind::Poison => (false, ""),
+        _ => (true, "value"),
+    };
+    if !fits || &*binding.name == CURSOR {
+        return None;
+    }
+    Some(from_binding(binding, with_docs(label, &binding.docs)))
+}
+
+fn with_docs(label: &str, docs: &[String]) -> String {
+    if docs.is_empty() { label.to_owned() } else { format!("{label}: {}", docs.join("\n")) }
+}
+
+fn from_binding(binding: &Binding, doc: String) -> Choice {
+    Choice::new(&*binding.name, ChoiceKind::Name, doc)
+}
+
+fn from_std(name: &str, kind: &str) -> Choice {
+    Choice::new(name, ChoiceKind::Product, format!("{kind} from the standard library"))
+}
+
+/// The units of the expected quantity type.
+fn units(want: Option<&Type>) -> Vec<Choice> {
+    let Some(Type::Quantity(dimension)) = want else { return Vec::new() };
+    let units = UNITS.iter().filter(|unit| unit.dimension == *dimension);
+    units.map(|unit| Choice::new(unit.name, ChoiceKind::Unit, "")).collect()
+}
+
+fn functions() -> impl Iterator<Item = Choice> {
+    builtins::BUILTINS.iter().map(|(name, form, doc)| Choice {
+        form: format!("{name}($1)"),
+        ..Choice::new(*name, ChoiceKind::Function, format!("`{form}`: {doc}"))
+    })
+}
+
+/// Whether a path through this kind can reach a wanted kind. For example, racks contain hosts, and
+/// hosts have ports.
+fn leads_to(kind: &str, wanted: &[&str], want: Option<&Type>) -> bool {
+    wanted.iter().any(|target| kinds::can_contain(kind, target))
+        || matches!(want, Some(Type::Port)) && matches!(kind, kinds::RACK | kinds::HOST)
+}
+
+/// The declaration kinds and keywords that can start a top-level item.
+pub(super) fn for_file() -> Vec<Choice> {
+    let more = [
+        ("use", "Imports names from the standard library or another file."),
+        ("param", "Declares a value that can be set on the command line."),
+        ("fn", "Declares a function."),
+    ];
+    let kinds = catalog::KINDS.iter().map(|kind| from_kind(kind));
+    kinds
+        .chain(from_words(ITEM_KEYWORDS, ChoiceKind::Keyword))
+        .chain(from_words(more, ChoiceKind::Keyword))
+        .collect()
+}
+
+/// The fields, groups and declarations that can still be added to a body.
+pub(super) fn for_body(node: &Node) -> Vec<Choice> {
+    let children = node.shape.children.iter().filter_map(|name| catalog::kind(name));
+    unset_fields(node)
+        .map(from_field)
+        .chain(available_groups(node).map(from_group))
+        .chain(children.map(from_kind))
+        .chain(from_words(ITEM_KEYWORDS, ChoiceKind::Keyword))
+        .collect()
+}
+
+fn unset_fields(node: &Node) -> impl Iterator<Item = &'static Field> {
+    let fields = node.known_fields().filter(|field| field.need != Need::Computed);
+    fields.filter(move |field| !node.fields.contains_key(field.name))
+}
+
+/// The groups that can still be added.
+fn available_groups(node: &Node) -> impl Iterator<Item = &'static Group> {
+    let groups = node.known_groups();
+    groups
+        .filter(move |group| group.repeat != Repeat::Once || node.group(group.shape.name).is_none())
+}
+
+fn from_field(field: &Field) -> Choice {
+    let required = if field.need == Need::Required { " Required." } else { "" };
+    let doc = format!("{} ({}){required}", field.doc, field.ty.text());
+    Choice {
+        form: format!("{} = $1", field.name),
+        is_required: field.need == Need::Required,
+        ..Choice::new(field.name, ChoiceKind::Field, doc)
+    }
+}
+
+fn from_group(group: &Group) -> Choice {
+    let shape = group.shape;
+    let named = group.repeat == Repeat::Named || !matches!(shape.models, Models::None);
+    Choice {
+        form: block_snippet(shape.name, named),
+        ..Choice::new(shape.name, ChoiceKind::Group, shape.doc)
+    }
+}
+
+fn from_kind(kind: &Shape) -> Choice {
+    Choice {
+        form: block_snippet(kind.name, true),
+        ..Choice::new(kind.name, ChoiceKind::Kind, kind.doc)
+    }
+}
+
+fn block_snippet(keyword: &str, named: bool) -> String {
+    if named { format!("{keyword} $1 {{ $2 }}") } else { format!("{keyword} {{ $1 }}") }
+}
+
+/// Creates candidates from pairs of name and documentation.
+pub(super) fn from_words<'w>(
+    words: impl IntoIterator<Item = (&'w str, &'w str)>,
+    kind: ChoiceKind,
+) -> Vec<Choice> {
+    words.into_iter().map(|(word, doc)| Choice::new(word, kind, doc)).collect()
+}
+
+pub(super) fn from_models(models: &[Model]) -> Vec<Choice> {
+    from_words(models.iter().map(|model| (model.name, model.doc)), ChoiceKind::Word)
+}
+
+/// Whether a design can declare this kind more than once. Excludes products.
+fn is_repeatable(kind: &str) -> bool {
+    !matches!(kind, kinds::CLUSTER | kinds::CONTROL_PLANE) && !kinds::is_product(kind)
+}
+
+/// The member of `all` for a kind, such as `racks`.
+fn plural_member(kind: &str) -> Choice {
+    let doc = format!("Every {kind} in the design. Available in asserts.");
+    Choice::new(format!("{kind}s"), ChoiceKind::Member, doc)
+}
+
+pub(super) fn from_members(members: &[String]) -> Vec<Choice> {
+    from_words(members.iter().map(|member| (member.as_str(), "")), ChoiceKind::Member)
+}
+
+/// Members of `all`.
+pub(super) fn for_all_keyword() -> Vec<Choice> {
+    let all = kinds::names().filter(|kind| is_repeatable(kind)).map(plural_member);
+    let more = [
+        ("management", "The management port of every host, switch and PDU."),
+        ("switches", "Every planned switch. Available in asserts."),
+    ];
+    all.chain(from_words(more, ChoiceKind::Member)).collect()
+}

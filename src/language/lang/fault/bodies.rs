@@ -1,0 +1,351 @@
+//! Diagnostics for invalid or missing items in a body.
+
+use super::{did_you_mean, duplicate, unknown};
+use crate::language::lang::kinds;
+use crate::language::lang::names::path_text;
+use crate::language::lang::value::{Node, Value};
+use crate::language::schema::{Field, Group, Model, Models, Need, Shape};
+use crate::language::syntax::ast::{Block, ItemKind, Name};
+use crate::support::base::names::{grouped, list_of, nearest};
+use crate::support::base::{Diagnostic, Quantity, Span};
+
+/// A condition is not a boolean.
+pub fn condition_not_bool(value: &Value, span: Span) -> Diagnostic {
+    let message = format!("a condition must be true or false, but this is {}", value.phrase());
+    Diagnostic::error("AIC0202", message)
+        .at(span, "here")
+        .help("use a comparison, such as `x == 3` or `count(list) > 0`")
+}
+
+/// A `for` loop uses a value that is not iterable.
+pub fn not_iterable(value: &Value, span: Span) -> Diagnostic {
+    let subject = value.phrase();
+    let message = format!("`for` requires a range, a list or declarations, but this is {subject}");
+    Diagnostic::error("AIC0202", message)
+        .at(span, "here")
+        .help("write a loop such as `for i in 0..8 { … }`")
+}
+
+pub fn count_out_of_bounds(count: i64, max: i64, span: Span) -> Diagnostic {
+    Diagnostic::error(
+        "AIC0208",
+        format!("a count must be between 0 and {max}, but this is {count}"),
+    )
+    .at(span, "here")
+    .help("use an integer in this range")
+}
+
+/// The value in `..value` is not a record.
+pub fn invalid_spread(value: &Value, span: Span) -> Diagnostic {
+    let message = format!("only a record can be spread, but this is {}", value.phrase());
+    Diagnostic::error("AIC0202", message)
+        .at(span, "spread here")
+        .help("declare a record, such as `let defaults = { key = value }`")
+}
+
+pub fn invalid_body_item(item: &ItemKind, span: Span, node: &Node) -> Diagnostic {
+    let item = item_phrase(item);
+    Diagnostic::error("AIC0003", format!("{item} is not allowed in {}", describe(node)))
+        .at(span, "here")
+        .help("use only fields, groups, `let`, `if`, `for`, `assert` and `..record` in a body")
+}
+
+fn item_phrase(item: &ItemKind) -> &'static str {
+    match item {
+        ItemKind::Use { .. } => "`use`",
+        ItemKind::Param { .. } => "`param`",
+        ItemKind::Fn(_) => "`fn`",
+        ItemKind::Link { .. } => "`link`",
+        _ => "this item",
+    }
+}
+
+pub fn invalid_map_item(span: Span) -> Diagnostic {
+    Diagnostic::error("AIC0003", "a map can contain only `key = value` entries")
+        .at(span, "here")
+        .help("write `\"KEY\" = \"value\"`")
+}
+
+pub fn computed_field(node: &Node, field: &str, span: Span) -> Diagnostic {
+    let subject = describe(node);
+    let message = format!("`{field}` of {subject} is computed and cannot be set");
+    Diagnostic::error("AIC0114", message)
+        .at(span, "set here")
+        .help("delete the line; to check the value, use an `assert`")
+}
+
+pub fn duplicate_field(node: &Node, field: &str, again: Span, first: Span) -> Diagnostic {
+    set_twice(node, field, again, first).help(
+        "remove one of the values; a field can be overridden only after a spread (`..record`)",
+    )
+}
+
+pub fn duplicate_group(node: &Node, group: &str, again: Span, first: Span) -> Diagnostic {
+    set_twice(node, group, again, first).help("merge the settings into one group")
+}
+
+fn set_twice(node: &Node, name: &str, again: Span, first: Span) -> Diagnostic {
+    let message = format!("`{name}` of {} is set twice", describe(node));
+    Diagnostic::error("AIC0110", message).at(again, "set again here").at(first, "first set here")
+}
+
+/// Two declarations in a body have the same kind and name.
+pub fn duplicate_child(node: &Node, kind: &str, name: &Name, first: Span) -> Diagnostic {
+    duplicate(
+        format!("{kind} `{}` is declared twice in {}", name.text, describe(node)),
+        name.span,
+        first,
+    )
+    .help("rename one of them")
+}
+
+/// Two groups have the same name.
+pub fn duplicate_label(node: &Node, group: &str, again: &Block, first: Span) -> Diagnostic {
+    let label = again.label.as_ref().map_or("", |label| &*label.text);
+    duplicate(
+        format!("{group} `{label}` of {} is declared twice", describe(node)),
+        again.head,
+        first,
+    )
+    .help("rename one of them")
+}
+
+pub fn field_as_group(node: &Node, field: &Field, block: &Block) -> Diagnostic {
+    let message = format!("`{}` of {} is a field, not a group", field.name, describe(node));
+    let diagnostic = Diagnostic::error("AIC0201", message)
+        .at(block.head, "written as a group")
+        .help(format!("write `{} = …` with a value of type {}", field.name, field.ty.text()));
+    let (Some(model), None) = (&block.model, &block.body) else { return diagnostic };
+    diagnostic.fix(block.head, format!("{} = {}", field.name, path_text(model)))
+}
+
+fn group_as_field(node: &Node, group: &Group, key: &Name) -> Diagnostic {
+    let message = format!("`{}` of {} is a group, not a field", key.text, describe(node));
+    let fields: Vec<&str> = group.shape.fields.iter().take(3).map(|field| field.name).collect();
+    let form = match group.shape.models {
+        Models::Choice([first, ..], true) => {
+            format!("write `{} : {}`, with a colon", key.text, first.name)
+        }
+        _ if group.repeat == crate::language::schema::Repeat::Named => {
+            format!("write `{} NAME {{ {} = … }}`", key.text, fields.first().unwrap_or(&"…"))
+        }
+        _ => format!("write `{} {{ {} }}`", key.text, fields.join(", ")),
+    };
+    let plural = settable(node).into_iter().find(|name| name.strip_suffix('s') == Some(&key.text));
+    let counted =
+        plural.map_or_else(String::new, |name| format!("use `{name} = …` to set the count, or "));
+    Diagnostic::error("AIC0201", message).at(key.span, "set like a field").help(counted + &form)
+}
+
+/// A body contains a key that is not in the schema.
+pub fn unknown_key(node: &Node, key: &Name, is_block: bool) -> Diagnostic {
+    if let Some(group) = node.known_group(&key.text)
+        && !is_block
+    {
+        return group_as_field(node, group, key);
+    }
+    let known = settable(node);
+    let diagnostic =
+        Diagnostic::error("AIC0106", format!("{} has no field `{}`", describe(node), key.text))
+            .at(key.span, "unknown field");
+
+    // A required field that is described with this word is a better guess than a similar name.
+    let mut own = node.model.iter().flat_map(|model| model.fields);
+    if let Some(field) = own.find(|own| own.need == Need::Required && mentions(own.doc, &key.text))
+    {
+        return diagnostic.help(format!("use `{}`: {}", field.name, field.doc));
+    }
+
+    // A field that is named like a group is rarely a misspelling of it.
+    let is_alike = |name: &&str| is_block || node.known_field(name).is_some();
+    match nearest(&key.text, known.iter().copied().filter(is_alike)) {
+        Some(near) => did_you_mean(diagnostic, key.span, near),
+        None => {
+            let diagnostic = diagnostic.help(unknown_key_help(node, &key.text, &known));
+            related(node, &key.text).iter().fold(diagnostic, Diagnostic::note)
+        }
+    }
+}
+
+fn mentions(doc: &str, name: &str) -> bool {
+    doc.split(|c| !crate::language::syntax::is_word_char(c))
+        .any(|word| word.eq_ignore_ascii_case(name))
+}
+
+/// The fields and models whose descriptions have the unknown word.
+fn related(node: &Node, name: &str) -> Vec<String> {
+    let mut all = Vec::from_iter(node.known_fields().map(|own| (own.name.to_owned(), own.doc)));
+    for group in node.known_groups() {
+        all.extend(
+            group
+                .shape
+                .fields
+                .iter()
+                .map(|own| (format!("{}.{}", group.shape.name, own.name), own.doc)),
+        );
+    }
+    if let Models::Choice(models, _) = node.shape.models {
+        all.extend(models.iter().map(|own| (format!(": {}", own.name), own.doc)));
+    }
+    all.retain(|(_, doc)| mentions(doc, name));
+
+    // A common word explains nothing.
+    let mut notes = Vec::from_iter(
+        all.iter().filter(|_| all.len() <= 2).map(|(path, doc)| format!("`{path}`: {doc}")),
+    );
+    if node.shape.name == "workload" {
+        notes.push(
+            "a `patch` sets any other Kubernetes field, and a `manifest` workload \
+            adds other kinds, such as a CronJob"
+                .into(),
+        );
+    }
+    notes
+}
+
+/// The keys that are allowed in a body.
+fn settable(node: &Node) -> Vec<&'static str> {
+    let fields = node.known_fields().filter(|field| field.need != Need::Computed);
+    let groups = node.known_groups().map(|group| group.shape.name);
+    fields
+        .map(|field| field.name)
+        .chain(groups)
+        .chain(node.shape.children.iter().copied())
+        .collect()
+}
+
+/// Explains where an unknown key belongs, or lists the valid keys.
+fn unknown_key_help(node: &Node, name: &str, known: &[&str]) -> String {
+    if let Some(owner) = kinds::parent_kind(name) {
+        let subject = describe(node);
+        format!("close {subject} with `}}` first; `{name}` belongs in `{owner}`")
+    } else if ["count", "for_each"].contains(&name) {
+        format!(
+            "write `{} name[4]` to declare several; each element can read its number from \
+            `index`",
+            node.shape.name
+        )
+    } else if let Some(models) = models_with(node, name) {
+        format!("remove `{name}`, or use a model that supports it: `: {models}`")
+    } else if node.shape.name == kinds::SWITCH && name.contains("port") {
+        "declare the data ports as in `cage access[64] { connector = qsfp28, rate = 100Gb/s \
+        }`; a cage replaces an inherited cage of the same name"
+            .into()
+    } else {
+        format!("use one of: {}", known.join(", "))
+    }
+}
+
+/// The other models of the body's kind that have this key.
+fn models_with(node: &Node, name: &str) -> Option<String> {
+    let Models::Choice(models, _) = node.shape.models else { return None };
+    let matching = models.iter().filter(|model| has_key(model, name));
+    let matching: Vec<&str> = matching.map(|model| model.name).collect();
+    (!matching.is_empty()).then(|| matching.join("`, `: "))
+}
+
+fn has_key(model: &Model, name: &str) -> bool {
+    model.fields.iter().any(|field| field.name == name)
+        || model.groups.iter().any(|group| group.shape.name == name)
+}
+
+pub fn group_without_name(node: &Node, group: &str, span: Span) -> Diagnostic {
+    Diagnostic::error("AIC0113", format!("`{group}` in {} requires a name", describe(node)))
+        .at(span, "here")
+        .help(format!("write `{group} name {{ … }}`"))
+}
+
+pub fn group_with_name(node: &Node, group: &str, name: Span) -> Diagnostic {
+    let message = format!("`{group}` in {} cannot have a name", describe(node));
+    Diagnostic::error("AIC0113", message)
+        .at(name, "unexpected name")
+        .help(format!("write `{group} {{ … }}`"))
+}
+
+pub fn unknown_model(shape: &Shape, models: &[Model], name: &Name) -> Diagnostic {
+    let message = format!("unknown {} model `{}`", shape.name, name.text);
+    unknown("AIC0206", message, &name.text, name.span, &names(models))
+}
+
+fn names(models: &[Model]) -> Vec<&'static str> {
+    models.iter().map(|model| model.name).collect()
+}
+
+/// A required `: model` is missing.
+pub fn missing_model_choice(shape: &Shape, models: &[Model], path: &str, head: Span) -> Diagnostic {
+    let names = names(models);
+    let message =
+        format!("{} requires one of these models: {}", path.replace('.', " "), names.join(", "));
+    Diagnostic::error("AIC0113", message)
+        .at(head, "missing `: model`")
+        .help(format!("add a model, as in `{} : {}`", shape.name, names[0]))
+}
+
+/// A model is given for a kind that has no models.
+pub fn unexpected_model(path: &str, model: Span) -> Diagnostic {
+    Diagnostic::error("AIC0113", format!("{} does not accept a model", path.replace('.', " ")))
+        .at(model, "unexpected model")
+        .help("delete `: …`")
+}
+
+/// Required fields or groups are missing. `missing` has the name and syntax of each.
+pub fn missing_fields(node: &Node, missing: &[(&str, String)]) -> Diagnostic {
+    let names: Vec<String> = missing.iter().map(|(name, _)| format!("`{name}`")).collect();
+    let forms: Vec<&str> = missing.iter().map(|(_, form)| form.as_str()).collect();
+    let names = list_of(&names, "and");
+    let mut diagnostic =
+        Diagnostic::error("AIC0108", format!("{} requires {names}", describe(node)))
+            .at(node.head, format!("missing {names}"))
+            .help(format!("add `{}`", forms.join("`, `")));
+    for field in missing.iter().filter_map(|(name, _)| node.known_field(name)) {
+        diagnostic =
+            diagnostic.note(format!("`{}` ({}): {}", field.name, field.ty.text(), field.doc));
+    }
+    diagnostic
+}
+
+/// A declaration has the same name as its kind, which is confusing and shadows the kind in paths.
+pub fn named_like_kind(name: &Name) -> Diagnostic {
+    Diagnostic::warning(
+        "AIC0112",
+        format!("declaration `{}` has the same name as its kind", name.text),
+    )
+    .at(name.span, "same as the kind")
+    .help("choose a name that describes its purpose")
+}
+
+pub fn below_minimum(field: &str, n: i64, min: i64, span: Span) -> Diagnostic {
+    let message = format!("`{field}` is {n}, but must be at least {min}");
+    out_of_bounds(message, span).help(format!("set `{field}` to {min} or more"))
+}
+
+pub fn above_maximum(field: &str, n: i64, max: i64, span: Span) -> Diagnostic {
+    let (shown, limit) = (grouped(n.into()), grouped(max.into()));
+    out_of_bounds(format!("`{field}` is {shown}, but must be at most {limit}"), span)
+        .help(format!("set `{field}` to {max} or less"))
+}
+
+pub fn not_positive(field: &str, amount: &Quantity, span: Span) -> Diagnostic {
+    out_of_bounds(format!("`{field}` is {amount}, but must be greater than 0"), span)
+        .help("use a positive value")
+}
+
+pub fn implausible_quantity(field: &str, span: Span) -> Diagnostic {
+    out_of_bounds(format!("`{field}` is outside the supported range"), span).help("check the unit")
+}
+
+fn out_of_bounds(message: String, span: Span) -> Diagnostic {
+    Diagnostic::error("AIC0210", message).at(span, "here")
+}
+
+/// Names a node for diagnostics, such as "pool `training`" or "cpu of pool `training`".
+pub fn describe(node: &Node) -> String {
+    let segments: Vec<&str> = node.path.split('.').collect();
+    match segments.as_slice() {
+        [kind] => (*kind).to_owned(),
+        [kinds::HOST, rest @ ..] => format!("host `{}`", rest.join(".")),
+        [kind, name] => format!("{kind} `{name}`"),
+        [kind, name, rest @ ..] => format!("{} of {kind} `{name}`", rest.join(" ")),
+        [] => "this block".into(),
+    }
+}

@@ -1,0 +1,93 @@
+//! Diagnostics that suggest the aic equivalent of Terraform, YAML or Python syntax.
+
+use crate::language::lang::codes;
+use crate::language::lang::value::Value;
+use crate::language::schema::Type;
+use crate::support::base::{Diagnostic, Span};
+
+/// Keywords of other languages, with help text.
+const FOREIGN_KEYWORDS: [(&[&str], &str); 6] = [
+    (&["yes", "on"], "write `true`"),
+    (&["no", "off"], "write `false`"),
+    (&["null", "nil", "none"], "omit the field"),
+    (&["var"], "declare `param racks : Int = 8` and refer to it as `racks`"),
+    (&["local", "locals"], "declare `let racks = 8` and refer to it as `racks`"),
+    (&["each", "count"], "use `index` for the element number in an array such as `host gpu[4]`"),
+];
+
+pub fn foreign_keyword(name: &str, span: Span) -> Option<Diagnostic> {
+    let (_, help) = FOREIGN_KEYWORDS.iter().find(|(words, _)| words.contains(&name))?;
+    Some(
+        Diagnostic::error(codes::UNKNOWN_NAME, format!("unknown name `{name}`"))
+            .at(span, "here")
+            .help(*help),
+    )
+}
+
+/// Suggests adding or removing quotes if that fixes the type error.
+pub(super) fn with_quoting_fix(
+    diagnostic: Diagnostic,
+    value: &Value,
+    ty: &Type,
+    source: &str,
+    span: Span,
+) -> Diagnostic {
+    let is_literal = source.starts_with(|c: char| c.is_ascii_digit()) && !source.contains(' ')
+        || source.parse::<bool>().is_ok();
+    let inner = source.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
+    let fixed = match (ty, value, inner) {
+        (Type::Version | Type::String | Type::Label, ..) if is_literal => format!("\"{source}\""),
+        (Type::Int, Value::Text(_), Some(text)) if text.parse::<i64>().is_ok() => text.to_owned(),
+        (Type::Ref(_) | Type::Product(_), Value::Text(_), Some(text))
+            if text.starts_with(char::is_alphabetic)
+                && text
+                    .chars()
+                    .all(|c| crate::language::syntax::is_word_char(c) || "-.".contains(c)) =>
+        {
+            text.to_lowercase().replace('-', "_")
+        }
+        (Type::String, Value::Selection(_), _) => {
+            return diagnostic.help(
+                "write a string; it can contain a host's \
+                `{NAME.address}` or a workload's `{NAME.url}`",
+            );
+        }
+        (Type::Int, Value::Range(..), _) => {
+            return diagnostic.help(
+                "write the number of elements; to number hosts from 1, \
+                set `hostname = \"gpu{index + 1}\"`",
+            );
+        }
+        (Type::Int, Value::Quantity(_), _) if source.ends_with("0m") => {
+            return diagnostic.help("use an integer; milli-units such as `500m` are not supported");
+        }
+        _ => return diagnostic,
+    };
+    diagnostic.help(format!("write `{fixed}`")).fix(span, fixed)
+}
+
+pub fn gpu_as_system(name: &str, span: Span) -> Diagnostic {
+    Diagnostic::error("AIC0202", format!("expected a system, but `{name}` is a GPU model"))
+        .at(span, "a GPU model")
+        .help(gpu_system_help(name))
+}
+
+pub(super) fn gpu_system_help(gpu: &str) -> String {
+    format!(
+        "put the GPU in a system: `workstation {{ gpu = {gpu}, gpus = 2 }}`, `server_2u` or \
+        `server_4u`"
+    )
+}
+
+pub fn count_without_model(system: &str, kind: &str, span: Span) -> Diagnostic {
+    let devices = kind.to_uppercase();
+    Diagnostic::error(
+        "AIC0108",
+        format!(
+            "system `{system}` has no default model for these {devices}s, so setting their \
+            count requires `{kind}`"
+        ),
+    )
+    .at(span, format!("missing `{kind}`"))
+    .help(format!("set the model with `{kind} = …`"))
+}

@@ -1,0 +1,75 @@
+//! Language diagnostics, with one constructor function per message.
+
+mod asserts;
+pub(super) mod bodies;
+mod calls;
+mod declarations;
+mod files;
+mod habits;
+mod names;
+mod operators;
+mod overrides;
+mod paths;
+mod types;
+mod values;
+
+pub(super) use asserts::*;
+pub(super) use bodies::*;
+pub(super) use calls::*;
+pub(super) use declarations::*;
+pub(super) use files::*;
+pub(super) use habits::*;
+pub(super) use names::*;
+pub(super) use operators::*;
+pub(super) use overrides::*;
+pub(super) use paths::*;
+pub(super) use types::*;
+pub(super) use values::*;
+
+use crate::support::base::names::nearest;
+use crate::support::base::{Diagnostic, Span};
+
+/// An unknown name. Suggests the closest match, or lists the valid names.
+fn unknown(
+    code: &'static str,
+    message: String,
+    name: &str,
+    span: Span,
+    known: &[impl AsRef<str>],
+) -> Diagnostic {
+    suggest(Diagnostic::error(code, message).at(span, "here"), span, name, known)
+}
+
+/// Adds "did you mean" and a fix, or a list of the valid names.
+fn suggest(
+    diagnostic: Diagnostic,
+    span: Span,
+    name: &str,
+    known: &[impl AsRef<str>],
+) -> Diagnostic {
+    let known: Vec<&str> = known.iter().map(AsRef::as_ref).collect();
+    match nearest(name, known.iter().copied()) {
+        Some(near) => did_you_mean(diagnostic, span, near),
+        None if known.is_empty() => diagnostic,
+        None => diagnostic.help(list_known(&known)),
+    }
+}
+
+/// Help text that lists up to 24 valid names.
+fn list_known(known: &[&str]) -> String {
+    let more = if known.len() > 24 { " and more" } else { "" };
+    format!("use one of: {}{more}", known[..known.len().min(24)].join(", "))
+}
+
+/// Adds the closest match and a fix that inserts it.
+fn did_you_mean(mut diagnostic: Diagnostic, span: Span, near: &str) -> Diagnostic {
+    diagnostic.message = format!("{}; did you mean `{near}`?", diagnostic.message);
+    Diagnostic { help: None, ..diagnostic }.write(span, near)
+}
+
+/// Two declarations have the same name.
+fn duplicate(message: String, again: Span, first: Span) -> Diagnostic {
+    Diagnostic::error("AIC0102", message)
+        .at(again, "declared again here")
+        .at(first, "first declared here")
+}

@@ -1,0 +1,123 @@
+//! Diagnostics for unknown, ambiguous and cyclic names.
+
+use std::rc::Rc;
+
+use super::{did_you_mean, unknown};
+use crate::language::lang::codes;
+use crate::language::lang::value::{Binding, BindingKind};
+use crate::support::base::names::{list_of, nearest};
+use crate::support::base::{Diagnostic, Span};
+
+pub fn unknown_name(name: &str, span: Span, known: &[Rc<str>]) -> Diagnostic {
+    unknown(codes::UNKNOWN_NAME, unknown_name_message(name), name, span, known)
+}
+
+/// An unknown product. Only a model with the same digits is offered as a fix, because `rtx_2070` is
+/// not a typo of `rtx_3090`.
+pub fn unknown_product(kind: &str, name: &str, span: Span, known: &[Rc<str>]) -> Diagnostic {
+    let digits = |text: &str| text.replace(|c: char| !c.is_ascii_digit(), "");
+    let diagnostic =
+        Diagnostic::error(codes::UNKNOWN_NAME, format!("unknown {kind} model `{name}`"))
+            .at(span, "here");
+
+    // `h100` stands for `h100_sxm` and `h100_pcie`, and `xeon_gold_6338` for `xeon_6338`.
+    let is_part = |short: &str, long: &str| {
+        short.split('_').all(|word| {
+            long.split('_').any(|other| other == word || word.strip_suffix("gb") == Some(other))
+        })
+    };
+    let variants = Vec::from_iter(known.iter().filter(|other| {
+        is_part(name, other) || is_part(other, name) && digits(other) == digits(name)
+    }));
+    if !variants.is_empty() {
+        return variants
+            .into_iter()
+            .take(5)
+            .fold(diagnostic, |diagnostic, model| diagnostic.write(span, model));
+    }
+
+    let near = nearest(name, known.iter().map(AsRef::as_ref));
+    if let Some(near) = near.filter(|near| digits(near) == digits(name)) {
+        return did_you_mean(diagnostic, span, near);
+    }
+
+    let form = match (kind, near) {
+        ("cpu", _) => "{ cores = …, threads_per_core = 2 }".into(),
+        ("system", _) => ": server_2u { height = …, power = …, memory = … }".into(),
+        (_, Some(near)) => format!(": {near} {{ … }}"),
+        _ => "{ … }".to_owned(),
+    };
+    let diagnostic = match kind {
+        "system" => diagnostic.note(
+            "for a virtual or generic machine, write `workstation { cores = …, memory = … }`",
+        ),
+        _ => diagnostic,
+    };
+    diagnostic.help(format!(
+        "declare `{kind} {name} {form}` with the values of its data sheet, or choose a \
+        model from `aic explain docs/library.md`"
+    ))
+}
+
+/// A standard library product is not imported. `import` is the edit that imports it.
+pub fn not_imported(name: &str, span: Span, import: Option<(Span, String)>) -> Diagnostic {
+    let diagnostic = Diagnostic::error(codes::UNKNOWN_NAME, unknown_name_message(name))
+        .at(span, "here")
+        .help(format!("import it with `use std.{{{name}}}`"));
+    match import {
+        Some((edit_span, text)) => diagnostic.fix_all([(Some(edit_span), text)]),
+        None => diagnostic,
+    }
+}
+
+fn unknown_name_message(name: &str) -> String {
+    format!("unknown name `{name}`")
+}
+
+pub fn unknown_in_module(module: &str, name: &str, span: Span, known: &[Rc<str>]) -> Diagnostic {
+    let message = format!("{}.aic does not declare `{name}`", module.replace('.', "/"));
+    unknown(codes::UNKNOWN_NAME, message, name, span, known)
+}
+
+/// An unknown enum value.
+pub fn unknown_variant(value: &str, variants: &[&str], span: Span) -> Diagnostic {
+    let all = variants.join(", ");
+    let diagnostic =
+        Diagnostic::error("AIC0205", format!("`{value}` is not one of {all}")).at(span, "here");
+    match nearest(value, variants.iter().copied()) {
+        Some(near) => did_you_mean(diagnostic, span, near),
+        None => diagnostic.help(format!("use one of: {all}")),
+    }
+}
+
+/// A name that declarations of several kinds share.
+pub fn ambiguous(name: &str, span: Span, bindings: &[&Binding]) -> Diagnostic {
+    let phrases: Vec<String> = bindings.iter().map(|binding| phrase(binding)).collect();
+    let message = format!("`{name}` is ambiguous: it can refer to {}", list_of(&phrases, "or"));
+    let diagnostic = Diagnostic::error("AIC0109", message).at(span, "ambiguous name");
+    let kind = phrases[0].split(' ').next().unwrap_or("fabric");
+    bindings
+        .iter()
+        .fold(diagnostic, |diagnostic, binding| diagnostic.at(binding.span, phrase(binding)))
+        .help(format!("prefix the name with its kind, as in `{kind}.{name}`"))
+}
+
+/// The kind and name of a binding. `ambiguous` takes the kind from the first word.
+fn phrase(binding: &Binding) -> String {
+    match &binding.kind {
+        BindingKind::Declaration(d) => format!("{} `{}`", d.shape.name, d.name),
+        _ => format!("value `{}`", binding.name),
+    }
+}
+
+/// A value depends on itself. `path` and `steps` give the span and text of each step in the cycle.
+pub fn cycle(name: &str, span: Span, path: &[Span], steps: &[String]) -> Diagnostic {
+    let diagnostic = Diagnostic::error("AIC0104", format!("`{name}` depends on itself"))
+        .at(span, "the cycle starts here");
+    let first = steps.first().map_or(name, |step| step);
+    path.iter()
+        .skip(1)
+        .fold(diagnostic, |diagnostic, step| diagnostic.at(*step, "the cycle continues here"))
+        .note(format!("{} → {first}", steps.join(" → ")))
+        .help("change one of these values so that it does not depend on the others")
+}

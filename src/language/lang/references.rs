@@ -1,0 +1,78 @@
+//! Records what source spans refer to, for hover and go to definition.
+
+use super::Lang;
+use crate::language::schema::{Field, Model, Shape};
+use crate::support::base::Span;
+
+/// A resolved reference in the source.
+#[derive(Clone, Debug)]
+pub struct Reference {
+    /// The location of the reference.
+    pub span: Span,
+    /// The location of the declaration.
+    pub target: Option<Span>,
+    /// The hover content.
+    pub meaning: Meaning,
+}
+
+/// Hover content. It is rendered on demand, because a design has thousands of references.
+#[derive(Clone, Debug)]
+pub enum Meaning {
+    /// Markdown.
+    Text(String),
+    /// A field and its value at this location.
+    Field(&'static Field, Option<String>),
+    /// A declaration or group keyword, its model, and the names that its body sets.
+    Head(&'static Shape, Option<&'static Model>, Vec<&'static str>),
+}
+
+impl Meaning {
+    /// Renders the content as Markdown.
+    pub fn text(&self) -> String {
+        match self {
+            Meaning::Text(text) => text.clone(),
+            Meaning::Field(field, value) => field_text(field, value.as_deref()),
+            Meaning::Head(shape, model, set) => head_text(shape, *model, set),
+        }
+    }
+}
+
+/// Formats ` = value`, or an empty string if there is no value.
+pub(super) fn value_suffix(value: Option<&str>) -> String {
+    value.map_or(String::new(), |value| format!(" = {value}"))
+}
+
+fn field_text(field: &Field, value: Option<&str>) -> String {
+    let value = value_suffix(value);
+    format!("```aic\n{} : {}{value}\n```\n\n{}", field.name, field.ty.text(), field.doc)
+}
+
+fn head_text(shape: &Shape, model: Option<&Model>, set: &[&str]) -> String {
+    let model_name = model.map_or(String::new(), |model| format!(" : {}", model.name));
+    let omitted =
+        crate::language::design::print::left_out(shape, model, |name| set.contains(&name));
+    let defaults = if omitted.is_empty() {
+        String::new()
+    } else {
+        format!("\n\nFields that are not set:\n\n{omitted}")
+    };
+    format!("```aic\n{}{model_name}\n```\n\n{}{defaults}", shape.name, shape.doc)
+}
+
+impl Lang<'_> {
+    /// Records a reference if `record_references` is enabled.
+    pub(super) fn add_reference(
+        &self,
+        span: Span,
+        target: Option<Span>,
+        meaning: impl FnOnce() -> Meaning,
+    ) {
+        if self.record_references {
+            self.references.borrow_mut().entry(span).or_insert_with(|| Reference {
+                span,
+                target,
+                meaning: meaning(),
+            });
+        }
+    }
+}

@@ -1,0 +1,44 @@
+//! The facts that version 0.6 added to products of the library. Released designs must keep
+//! building with them, and older locks keep their rack units and ports.
+
+use std::rc::Rc;
+
+use super::{Lang, Product, stdlib};
+use crate::support::base::Span;
+
+/// Each line has a product, a field, and optionally the product that has the earlier value.
+const REVISED: &str = include_str!("../../../stdlib/data/revised.txt");
+
+impl Lang<'_> {
+    /// The rest of the line for a field that is written at `at`.
+    fn revision(&self, field: &str, at: Span) -> Option<&'static str> {
+        let map = self.map.borrow();
+        let name = &map.get(at.file).name;
+        let file = stdlib::FILES.iter().position(|(own, _)| **own == **name)?;
+
+        REVISED.lines().find_map(|line| {
+            let (product, rest) = line.split_once(' ')?;
+            let rest = rest.strip_prefix(field)?;
+            let (own, start, end) = stdlib::find(product)?;
+            (own == file && (start..end).contains(&(at.start as usize))).then_some(rest.trim())
+        })
+    }
+
+    /// The fields that a product has, or inherits, from such a revision.
+    pub(crate) fn revised_fields(&self, product: &Product) -> Vec<&'static str> {
+        let fields = product.node.fields.iter();
+        fields
+            .filter(|(name, slot)| self.revision(name, slot.span).is_some())
+            .map(|(name, _)| *name)
+            .collect()
+    }
+
+    /// The switch that has the earlier cages of this one.
+    pub(crate) fn with_earlier_cages(&self, product: &Product) -> Option<Rc<Product>> {
+        let mut earlier = None;
+        for (_, cages) in product.node.groups.iter().filter(|(name, _)| *name == "cage") {
+            earlier = Some(self.revision("cage", cages.head)?);
+        }
+        self.product_of(self.std_binding(earlier?)?.declaration()?).product()
+    }
+}

@@ -1,0 +1,37 @@
+//! Reads inventories and cable lists.
+
+use super::text::starts_with_digit;
+use super::{Input, Observed};
+use crate::plan::inventory::{Listed, ListedHost, read_list};
+
+/// Returns whether the input is an inventory or a cable list. An invalid file also counts if it has
+/// the file extension of a table.
+pub fn read(input: &Input, observed: &mut Observed) -> bool {
+    // Only command output from an acceptance script has a label.
+    if !input.label.is_empty() {
+        return false;
+    }
+
+    match read_list(input.name, input.file, input.text) {
+        Ok(Listed::Cables(cables)) if !cables.is_empty() => observed.cables.extend(cables),
+        Ok(Listed::Hosts(hosts)) if is_inventory(input, &hosts) => observed.hosts.extend(hosts),
+        Err(fault) if is_table(input) => {
+            if let Some(at) = fault.at.first() {
+                observed.errors.push((*at, fault.message));
+            }
+        }
+        _ => return false,
+    }
+    true
+}
+
+fn is_table(input: &Input) -> bool {
+    [".csv", ".tsv", ".xlsx", ".ini"].iter().any(|end| input.name.ends_with(end))
+}
+
+/// Many unrelated texts parse as a list of names.
+fn is_inventory(input: &Input, hosts: &[ListedHost]) -> bool {
+    let has_address =
+        hosts.iter().any(|ListedHost { details: [address, ..], .. }| starts_with_digit(address));
+    !hosts.is_empty() && (is_table(input) || has_address || input.text.contains("hosts:"))
+}

@@ -1,0 +1,149 @@
+//! Describes each host from the evidence.
+
+use std::collections::BTreeMap;
+
+use super::gpus::{Gpus, INSTANCE_TYPE, Library};
+use crate::observe::evidence::Observed;
+use crate::observe::evidence::kubernetes::{KubeNode, Unhealthy};
+use crate::support::base::compact::IntoMap as _;
+use crate::support::base::names::device;
+use crate::support::base::sheet::is_total;
+
+/// The properties that hosts with the same `system` share.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Hardware {
+    pub threads: Option<i128>,
+    /// The CPU list of each NUMA node, from `lscpu`.
+    pub numa_nodes: Vec<String>,
+    pub is_arm: bool,
+    pub has_siblings: Option<bool>,
+    /// The least memory, in bytes, among the hosts that differ by less than 2 %.
+    pub memory: Option<i128>,
+    pub gpus: Option<Gpus>,
+    pub instance_type: Option<String>,
+    /// The index of the `nvidia-smi topo -m` matrix.
+    pub matrix: Option<usize>,
+    /// The number of ports in each fabric.
+    pub ports: BTreeMap<usize, usize>,
+}
+
+pub struct Machine<'a> {
+    pub name: String,
+    pub node: Option<KubeNode<'a>>,
+    pub hardware: Hardware,
+    /// The address, BMC address, MAC address and serial number.
+    pub details: [String; 4],
+}
+
+impl<'a> Machine<'a> {
+    pub fn new(name: &str) -> Self {
+        let name =
+            name.to_lowercase().replace(|c: char| !c.is_ascii_alphanumeric() && c != '.', "-");
+        Self { name, node: None, hardware: Hardware::default(), details: Default::default() }
+    }
+
+    pub fn label(&self, key: &str) -> Option<&'a str> {
+        self.node?.label(key)
+    }
+
+    pub fn labels(&self) -> impl Iterator<Item = (&'a str, &'a str)> + use<'a> {
+        self.node.into_iter().flat_map(KubeNode::labels)
+    }
+}
+
+/// The hosts in node dumps and inventories.
+pub fn machines<'a>(
+    observed: &'a Observed,
+    library: &Library,
+    notes: &mut Vec<String>,
+) -> Vec<Machine<'a>> {
+    let mut machines = Vec::new();
+    for (name, node) in nodes_by_name(observed, notes) {
+        for Unhealthy { resource, healthy, installed } in node.unhealthy() {
+            notes.push(format!(
+                "node {name} has only {healthy} healthy {resource} of {installed}; the \
+                design has {installed}"
+            ));
+        }
+        machines.push(of_node(library, node));
+    }
+
+    add_inventory(observed, &mut machines, notes);
+    machines
+}
+
+fn nodes_by_name<'a>(
+    observed: &'a Observed,
+    notes: &mut Vec<String>,
+) -> BTreeMap<&'a str, KubeNode<'a>> {
+    let all = observed.of_kind("Node").map(KubeNode);
+    let nodes = all.clone().map(|node| (node.name(), node)).into_map();
+    if nodes.len() < all.count() {
+        notes.push("some nodes are listed more than once; the last entry of each was used".into());
+    }
+    nodes
+}
+
+pub fn index_by_name(machines: &[Machine]) -> BTreeMap<String, usize> {
+    machines.iter().enumerate().map(|(index, machine)| (device(&machine.name), index)).into_map()
+}
+
+/// Adds the inventory hosts that are not in `machines`, and fills the empty `details` of all listed
+/// hosts. Skips the totals row of a spreadsheet.
+fn add_inventory(observed: &Observed, machines: &mut Vec<Machine>, notes: &mut Vec<String>) {
+    let mut by_name = index_by_name(machines);
+
+    for host in &observed.hosts {
+        if is_total(&host.name) {
+            notes.push(format!("the row `{}` was not imported as a host", host.name));
+            continue;
+        }
+
+        let index = *by_name.entry(device(&host.name)).or_insert_with(|| {
+            machines.push(Machine::new(&host.name));
+            machines.len() - 1
+        });
+        for (known, listed) in machines[index].details.iter_mut().zip(&host.details) {
+            if known.is_empty() {
+                known.clone_from(listed);
+            }
+        }
+    }
+}
+
+/// The kernel reserves slightly different amounts of memory on equal hosts.
+pub fn round_memory(machines: &mut [Machine]) {
+    let mut sizes =
+        Vec::from_iter(machines.iter_mut().filter_map(|machine| machine.hardware.memory.as_mut()));
+    sizes.sort_unstable();
+
+    // Each size becomes the least one that is within 2 % of it.
+    let mut least = 0;
+    for size in sizes {
+        if *size > least + least / 50 {
+            least = *size;
+        }
+        *size = least;
+    }
+}
+
+fn of_node<'a>(library: &Library, node: KubeNode<'a>) -> Machine<'a> {
+    let architecture = node.0.text_at(&["status", "nodeInfo", "architecture"]);
+    let multithreading = node.label("feature.node.kubernetes.io/cpu-hardware_multithreading");
+    // These distributions report their own name as the instance type.
+    let instance_type = node.label(INSTANCE_TYPE).filter(|name| !["k3s", "rke2"].contains(name));
+
+    let hardware = Hardware {
+        threads: node.capacity("cpu"),
+        is_arm: architecture.or(node.label("kubernetes.io/arch")) == Some("arm64"),
+        has_siblings: multithreading.map(|value| value == "true"),
+        memory: node.capacity("memory"),
+        gpus: Gpus::of_node(library, node),
+        instance_type: instance_type.map(str::to_owned),
+        ..Hardware::default()
+    };
+    let mut machine = Machine { node: Some(node), hardware, ..Machine::new(node.name()) };
+    let [address, ..] = &mut machine.details;
+    *address = node.address().unwrap_or("").to_owned();
+    machine
+}

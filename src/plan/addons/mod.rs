@@ -1,0 +1,204 @@
+//! The add-on stage: resolves each Helm release once, before pods are placed.
+//!
+//! Every installer renders the resulting [`Release`]s.
+
+mod chart;
+mod claims;
+mod customize;
+mod files;
+mod helmignore;
+pub mod operators;
+mod other_version;
+pub mod pods;
+pub mod validate;
+
+use serde_json::Value;
+
+pub use chart::Chart;
+use operators::{Catalogued, Operator, Wave, calico, cilium};
+
+use crate::language::design::{Cni, Design};
+use crate::language::design::{Existing, GatewayController, PodSecurity};
+use crate::language::lang::Lang;
+use crate::plan::nodes::Nodes;
+use crate::plan::topology::Topology;
+use crate::support::base::compact::Order as _;
+use crate::support::base::folder::Folder;
+use crate::support::base::{Diagnostic, Span};
+use crate::support::versions;
+use files::Files;
+
+/// The input of the stage. The pods in `nodes` are not placed yet.
+pub struct Context<'a> {
+    pub design: &'a Design,
+    pub topology: &'a Topology,
+    pub nodes: &'a Nodes,
+}
+
+/// A chart with its final values. Undocumented fields are those of [`Operator`].
+pub struct Release {
+    pub chart: Chart,
+    /// The tested version of a built-in chart.
+    pub pinned: Option<&'static versions::Chart>,
+    pub wave: Wave,
+    /// The declaration or field that needs the release.
+    pub source: String,
+    pub values: Value,
+    pub reasons: &'static [(&'static str, &'static str)],
+    /// Set if the distribution installs the operator from its catalog instead of the chart.
+    pub catalogued: Option<&'static Catalogued>,
+    pub serves: &'static [Folder],
+    pub after: Option<Folder>,
+    /// Whether the chart shares a workload's namespace. It may need that workload, which is applied
+    /// later, so no installer waits for the chart.
+    pub is_guest: bool,
+    /// The Helm releases that must be ready first.
+    pub needs: Vec<Chart>,
+    pub pod_security: PodSecurity,
+    /// The `addon` declaration, if there is one.
+    pub span: Span,
+    /// The values that the user sets, as JSON pointers with their locations.
+    pub fields: Vec<(String, Span)>,
+    /// The files of a local chart, by relative path.
+    pub files: Vec<(String, String)>,
+}
+
+impl Release {
+    fn new(name: &str, source: String) -> Self {
+        Self {
+            chart: Chart { name: name.into(), namespace: name.into(), ..Chart::default() },
+            pinned: None,
+            is_guest: false,
+            wave: Wave::User,
+            source,
+            values: serde_json::json!({}),
+            reasons: &[],
+            catalogued: None,
+            serves: &[],
+            after: None,
+            needs: Vec::new(),
+            pod_security: PodSecurity::Privileged,
+            span: Span::default(),
+            fields: Vec::new(),
+            files: Vec::new(),
+        }
+    }
+
+    fn built_in(c: &Context, operator: &'static Operator, source: String) -> Self {
+        let (values, reasons) = operator.configure(c);
+        let chart = operator.chart_for(c.design);
+        Self {
+            chart: Chart::pinned(chart),
+            pinned: Some(chart),
+            wave: operator.wave,
+            values,
+            reasons,
+            catalogued: operator.catalogued(c.design.cluster.distribution),
+            serves: operator.serves,
+            after: operator.after,
+            ..Self::new(operator.chart.name, source)
+        }
+    }
+
+    /// The namespace in which the pods run.
+    pub fn namespace(&self) -> &str {
+        self.catalogued.map_or(&self.chart.namespace, |catalogued| catalogued.package.namespace)
+    }
+
+    fn uses_helm(&self) -> bool {
+        self.catalogued.is_none() && !self.chart.is_folder()
+    }
+}
+
+/// The add-ons of a cluster.
+#[derive(Default)]
+pub struct Addons {
+    /// The releases that the bundle installs, in installation order.
+    pub releases: Vec<Release>,
+    /// The charts that the distribution installs and the bundle only configures.
+    pub packaged: Vec<Release>,
+    /// The operators that the design needs but the bundle does not install.
+    pub existing: Vec<&'static Operator>,
+    /// The content of each of the design's patches.
+    pub patches: Vec<Value>,
+    pub diagnostics: Vec<Diagnostic>,
+}
+
+impl Addons {
+    /// Resolves the built-in add-ons that the design needs, and applies its declarations.
+    pub fn resolve(c: &Context, lang: &Lang) -> Self {
+        let mut addons =
+            Self { packaged: packaged_cni(c).into_iter().collect(), ..Self::default() };
+        for (operator, source) in operators::wanted(c) {
+            if operator.exists_in(&c.design.cluster).is_some() {
+                addons.existing.push(operator);
+            } else {
+                addons.releases.push(Release::built_in(c, operator, source));
+            }
+        }
+        let traefik = c.design.gateways.iter().find(|gateway| {
+            gateway.controller == GatewayController::Traefik
+                && !c.design.cluster.has(Existing::Ingress)
+        });
+        addons
+            .packaged
+            .extend(traefik.map(|gateway| Release::new("traefik", gateway.at.source.to_string())));
+        addons.read_declarations(c, lang);
+
+        let prometheus =
+            addons.releases.iter().find(|release| release.chart.name == versions::PROMETHEUS.name);
+        addons.diagnostics.extend(
+            prometheus.and_then(|release| operators::prometheus::ephemeral_metrics(c, release)),
+        );
+
+        addons.releases.order_by_key(|release| operators::position(&release.chart.name));
+        for index in 0..addons.releases.len() {
+            let needs = addons.wave_before(addons.releases[index].wave);
+            addons.releases[index].needs.extend(needs);
+            addons.releases[index].chart.use_mirror(&c.design.cluster);
+        }
+        addons
+    }
+
+    fn read_declarations(&mut self, c: &Context, lang: &Lang) {
+        let files = Files { lang, code: "AIC1410" };
+        let mut errors = match validate::order(c.design, &files) {
+            Ok(order) => order
+                .into_iter()
+                .filter_map(|addon| self.customize(c, addon, &files).err())
+                .collect(),
+            Err(cycle) => vec![cycle],
+        };
+        let files = Files { lang, code: "AIC1413" };
+        for patch in &c.design.patches {
+            self.patches
+                .push(files.patch(patch).map_err(|error| errors.push(error)).unwrap_or_default());
+        }
+        self.diagnostics.extend(errors.into_iter().map(|error| *error));
+    }
+
+    fn wave_before(&self, wave: Wave) -> Vec<Chart> {
+        let charts = || self.releases.iter().filter(|release| release.uses_helm());
+        let before = charts().map(|release| release.wave).filter(|other| *other < wave).max();
+        charts()
+            .filter(|release| Some(release.wave) == before)
+            .map(|release| release.chart.clone())
+            .collect()
+    }
+
+    /// Finds an installed or packaged release.
+    pub fn find(&self, name: &str) -> Option<&Release> {
+        self.releases.iter().chain(&self.packaged).find(|release| release.chart.name == name)
+    }
+}
+
+fn packaged_cni(c: &Context) -> Option<Release> {
+    let cluster = &c.design.cluster;
+    let operator =
+        match cluster.pods.as_ref().filter(|pods| cluster.distribution.packages(pods.cni))?.cni {
+            Cni::Cilium => &cilium::OPERATOR,
+            Cni::Calico => &calico::OPERATOR,
+            Cni::AwsVpc | Cni::Gke | Cni::OvnKubernetes | Cni::None => return None,
+        };
+    Some(Release::built_in(c, operator, "cluster.pods".into()))
+}

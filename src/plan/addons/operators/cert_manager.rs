@@ -1,0 +1,70 @@
+//! cert-manager: issues certificates for admission webhooks and gateways.
+
+use serde_json::{Value, json};
+
+use super::for_gateway;
+use super::{Catalogued, Operator, Wave, for_gpu, for_storage, replicas, rook, topolvm};
+use crate::language::design::IssuerWord;
+use crate::language::design::{Existing, GpuVendor};
+use crate::plan::addons::Context;
+use crate::plan::objects::proxy;
+use crate::support::versions::{self, packages};
+
+/// The cert-manager release.
+pub const OPERATOR: Operator = Operator {
+    chart: &versions::CERT_MANAGER,
+    wave: Wave::Certificates,
+    wanted,
+    values,
+    reasons: |_| {
+        &[(
+            "/crds/keep",
+            "Keep the CRDs on uninstall, because deleting them deletes every Certificate.",
+        )]
+    },
+    catalogued: Some(Catalogued { package: &packages::CERT_MANAGER, operands: |_, _| Vec::new() }),
+    existing: Some((Existing::CertManager, "certificates.cert-manager.io")),
+    ..Operator::DEFAULT
+};
+
+fn wanted(c: &Context) -> Option<String> {
+    let lacks = |component| move |_: &String| !c.design.cluster.has(component);
+    for_storage(c, topolvm::managed)
+        .filter(lacks(Existing::StorageDrivers))
+        .or_else(|| for_gpu(c, GpuVendor::Amd).filter(lacks(Existing::GpuOperator)))
+        .or_else(|| {
+            (rook::OPERATOR.wanted)(c)
+                .filter(lacks(Existing::StorageDrivers))
+                .map(|_| "cluster".into())
+        })
+        .or_else(|| {
+            for_gateway(c, |gateway| {
+                gateway.issuer().is_some_and(|issuer| issuer != IssuerWord::Secret)
+            })
+        })
+}
+
+fn values(c: &Context) -> Value {
+    let mut value = json!({
+        "crds": { "enabled": true, "keep": true }, "replicaCount": replicas(c),
+        "podDisruptionBudget": { "enabled": replicas(c) > 1 },
+        "webhook": {
+            "replicaCount": replicas(c), "podDisruptionBudget": { "enabled": replicas(c) > 1 }
+        },
+        "prometheus": { "servicemonitor": { "enabled": false } },
+    });
+    if for_gateway(c, |gateway| {
+        gateway.issuer() == Some(IssuerWord::Acme) && !gateway.controller.reads_ingresses()
+    })
+    .is_some()
+    {
+        value["config"] = json!({
+            "apiVersion": "controller.config.cert-manager.io/v1alpha1",
+            "kind": "ControllerConfiguration", "gatewayAPI": { "enabled": true },
+        });
+    }
+    for (name, text) in proxy::variables(c.design) {
+        value[name.to_lowercase()] = text.into();
+    }
+    value
+}

@@ -1,0 +1,32 @@
+//! DRANET: allocates RDMA ports through ResourceClaims. Values: deployments/helm/dranet in
+//! kubernetes-sigs/dranet v1.5.
+
+use serde_json::{Value, json};
+
+use super::{Existing, Operator, Wave, for_rdma};
+use crate::language::design::Rdma;
+use crate::plan::addons::Context;
+use crate::support::base::folder::Folder;
+use crate::support::versions;
+
+/// The DRANET release.
+pub const OPERATOR: Operator = Operator {
+    chart: &versions::DRANET,
+    wave: Wave::Hardware,
+    wanted: |c| for_rdma(c, |mode| mode == Rdma::Dra),
+    values,
+    reasons: |_| {
+        &[(
+            "/args/moveIBInterfaces",
+            "If false, IPoIB interfaces stay on the host, and claims select them by PCI address.",
+        )]
+    },
+    serves: &[Folder::Network],
+    existing: Some((Existing::NetworkOperator, "")),
+    owns_crds: false,
+    ..Operator::DEFAULT
+};
+
+fn values(c: &Context) -> Value {
+    json!({ "args": { "moveIBInterfaces": !crate::plan::nodes::dra::keeps_ipoib(c.design) } })
+}

@@ -1,0 +1,120 @@
+//! Gateway dependencies: the Gateway API CRDs, agentgateway and MetalLB.
+
+use serde_json::json;
+
+use super::{Existing, Operator, Wave, all_tolerations, for_gateway, spread_replicas};
+use crate::language::design::{Balancer, Cluster, Distribution, GatewayController};
+use crate::plan::addons::Context;
+use crate::support::versions;
+
+/// The Gateway API CRDs. They must precede the CNI plugin and cert-manager, which detect them only
+/// at startup.
+pub const API: Operator = Operator {
+    chart: &versions::GATEWAY_API,
+    wave: Wave::PodNetwork,
+    wanted: |c| {
+        let mut others = [GatewayController::Cilium, GatewayController::Site].into_iter();
+        // An RKE2 cluster that the bundle installs disables its own copy instead.
+        let cluster = &c.design.cluster;
+        let is_packaged = packaged_crds(cluster).is_some()
+            && (cluster.distribution == Distribution::K3s || cluster.has(Existing::Kubernetes));
+        for_agentgateway(c)
+            .filter(|_| !is_packaged && others.all(|other| for_controller(c, other).is_none()))
+    },
+    existing: Some((Existing::GatewayApi, "httproutes.gateway.networking.k8s.io")),
+    ..Operator::DEFAULT
+};
+
+/// Cilium 1.19 reads TLSRoute in a version that only this channel serves (cilium/cilium#44920).
+pub const EXPERIMENTAL_API: Operator = Operator {
+    chart: &versions::GATEWAY_API_EXPERIMENTAL,
+    wanted: |c| for_controller(c, GatewayController::Cilium),
+    // The standard channel installs a policy that rejects this channel.
+    before: Some(
+        "delete --ignore-not-found validatingadmissionpolicybinding,validatingadmissionpolicy \
+        safe-upgrades.gateway.networking.k8s.io",
+    ),
+    ..API
+};
+
+/// The InferencePool CRD.
+pub const INFERENCE: Operator = Operator {
+    chart: &versions::INFERENCE_EXTENSION,
+    wanted: for_models,
+    wave: Wave::PodNetwork,
+    ..Operator::DEFAULT
+};
+
+/// The agentgateway CRDs.
+pub const AGENTGATEWAY_CRDS: Operator = Operator {
+    chart: &versions::AGENTGATEWAY_CRDS,
+    wave: Wave::Certificates,
+    wanted: for_agentgateway,
+    ..Operator::DEFAULT
+};
+
+/// The agentgateway controller, which starts the pods of each gateway.
+pub const AGENTGATEWAY: Operator = Operator {
+    chart: &versions::AGENTGATEWAY,
+    wave: Wave::Jobs,
+    values: |c| {
+        json!({
+            "controller": { "replicaCount": spread_replicas(c) },
+            "inferenceExtension": { "enabled": for_models(c).is_some() },
+        })
+    },
+    owns_crds: false,
+    ..AGENTGATEWAY_CRDS
+};
+
+/// MetalLB, which announces gateway addresses if the CNI plugin does not.
+pub const METALLB: Operator = Operator {
+    chart: &versions::METALLB,
+    wave: Wave::Jobs,
+    wanted: |c| for_gateway(c, |gateway| gateway.balancer == Balancer::Metallb),
+    values: |c| {
+        json!({
+            "frrk8s": { "enabled": false },
+            "speaker": { "tolerations": all_tolerations(c), "ignoreExcludeLB": true },
+        })
+    },
+    reasons: |_| {
+        &[
+            ("/frrk8s", "MetalLB's native BGP mode is sufficient for sessions within one network."),
+            (
+                "/speaker/ignoreExcludeLB",
+                "Announce from all nodes in the gateway's pool, including control plane nodes.",
+            ),
+        ]
+    },
+    existing: Some((Existing::LoadBalancer, "ipaddresspools.metallb.io")),
+    generated_secrets: &["metallb-webhook-cert"],
+    ..Operator::DEFAULT
+};
+
+/// The component with which a distribution installs the Gateway API CRDs. Sources:
+/// k3s-io/k3s#14565; rancher/rke2, docs/adrs/011-bundle-gatewayAPI.md.
+pub(crate) fn packaged_crds(cluster: &Cluster) -> Option<&'static str> {
+    match cluster.distribution {
+        _ if versions::minor(&cluster.kubernetes) < Some(37) => None,
+        Distribution::K3s => Some("gateway-api-crd"),
+        Distribution::Rke2 => Some("rke2-gateway-api-crd"),
+        _ => None,
+    }
+}
+
+fn for_controller(c: &Context, controller: GatewayController) -> Option<String> {
+    for_gateway(c, |gateway| gateway.controller == controller)
+}
+
+fn for_agentgateway(c: &Context) -> Option<String> {
+    for_controller(c, GatewayController::Agentgateway)
+}
+
+fn for_models(c: &Context) -> Option<String> {
+    c.design
+        .workloads
+        .iter()
+        .find(|workload| workload.picked_port().is_some())
+        .map(|workload| workload.at.source.to_string())
+}

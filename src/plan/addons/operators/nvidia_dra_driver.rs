@@ -1,0 +1,85 @@
+//! The NVIDIA DRA driver: allocates GPUs and NVLink domains through ResourceClaims. Values: the
+//! kubernetes-sigs/dra-driver-nvidia-gpu 0.4 chart (`gpuResourcesEnabledOverride` confirms that no
+//! device plugin allocates the same GPUs).
+
+use serde_json::{Value, json};
+
+use super::{Existing, Operator, Wave};
+use crate::language::design::{Allocation, GpuVendor, Pool, PoolId};
+use crate::plan::addons::Context;
+use crate::plan::objects::kinds::agent_tolerations;
+use crate::plan::objects::kinds::pool_affinity;
+use crate::support::base::folder::Folder;
+use crate::support::versions;
+
+/// The NVIDIA DRA driver release.
+pub const OPERATOR: Operator = Operator {
+    chart: &versions::NVIDIA_DRA,
+    wave: Wave::Drivers,
+    wanted: |c| pools(c).next().map(|(_, p)| format!("{}.gpu.allocation", p.at.source)),
+    values,
+    reasons: |_| {
+        &[
+            (
+                "/nvidiaDriverRoot",
+                "The root of the GPU Operator's driver container, or the driver's prefix in the \
+                host image.",
+            ),
+            (
+                "/gpuResourcesEnabledOverride",
+                "If true, confirms that no GPU device plugin runs on these nodes.",
+            ),
+            ("/resources/computeDomains", "Provides IMEX channels for multi-node NVLink."),
+            ("/kubeletPlugin/affinity", "Run only in the pools that use DRA."),
+        ]
+    },
+    // The plugin needs the GPU driver that the ClusterPolicy installs.
+    after: Some(Folder::Gpu),
+    existing: Some((Existing::GpuOperator, "")),
+    ..Operator::DEFAULT
+};
+
+/// The pools that allocate GPUs or NVLink domains through DRA.
+fn pools<'a>(c: &'a Context) -> impl Iterator<Item = (PoolId, &'a Pool)> {
+    let claimed = |pool: &Pool| claims_gpus(pool) || claims_domains(pool);
+    c.design
+        .pools
+        .with_ids()
+        .filter(move |(_, p)| claimed(p) && c.design.gpu_vendor(p) == GpuVendor::Nvidia)
+}
+
+fn claims_gpus(pool: &Pool) -> bool {
+    pool.gpu.as_ref().is_some_and(|gpu| gpu.allocation == Allocation::Dra)
+}
+
+fn claims_domains(pool: &Pool) -> bool {
+    pool.gpu.as_ref().is_some_and(|gpu| gpu.imex)
+}
+
+fn values(c: &Context) -> Value {
+    let gpus = pools(c).any(|(_, pool)| claims_gpus(pool));
+    let domains = pools(c).any(|(_, pool)| claims_domains(pool));
+    json!({
+        "nvidiaDriverRoot": driver_root(c),
+        "gpuResourcesEnabledOverride": gpus,
+        "resources": { "gpus": { "enabled": gpus }, "computeDomains": { "enabled": domains } },
+        "kubeletPlugin": plugin(c),
+    })
+}
+
+fn driver_root(c: &Context) -> &'static str {
+    // Source: siderolabs/extensions 1.13, nvidia-gpu/nvidia-container-toolkit.
+    if c.design.cluster.distribution == crate::language::design::Distribution::Talos {
+        return "/usr/local";
+    }
+    if c.design.cluster.has_gpu_driver() { "/" } else { "/run/nvidia/driver" }
+}
+
+/// The affinity and tolerations of the kubelet plugin.
+fn plugin(c: &Context) -> Value {
+    let affinity = pool_affinity(c.design, pools(c).map(|(_, pool)| pool));
+    json!({
+        "affinity": { "nodeAffinity": affinity },
+        "tolerations": agent_tolerations(pools(c).flat_map(|(id, _)| &c.nodes.taints[id])),
+    })
+}

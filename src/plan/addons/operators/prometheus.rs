@@ -1,0 +1,283 @@
+//! kube-prometheus-stack: metrics and alerting.
+
+use serde_json::{Value, json};
+
+use super::{Existing, Operator, Wave, replicas};
+use super::{Size, size};
+use crate::language::design::{Defaults, Gitops, PartKind, Storage};
+use crate::plan::addons::{Context, Release};
+use crate::support::base::{Diagnostic, Severity};
+use crate::support::versions;
+
+/// The kube-prometheus-stack release.
+pub const OPERATOR: Operator = Operator {
+    chart: &versions::PROMETHEUS,
+    wave: Wave::Monitoring,
+    wanted: |c| {
+        (c.design.cluster.observability && !c.design.cluster.distribution.is_platform())
+            .then(|| "cluster.observability".into())
+    },
+    values,
+    reasons: |c| {
+        if c.design.cluster.replaces_kube_proxy() { WITHOUT_KUBE_PROXY } else { WITH_KUBE_PROXY }
+    },
+    existing: Some((Existing::Prometheus, "prometheusrules.monitoring.coreos.com")),
+    generated_secrets: &["kube-prometheus-stack-grafana"],
+    ..Operator::DEFAULT
+};
+
+const MONITORS: (&str, &str) = (
+    "/prometheus/prometheusSpec/serviceMonitorSelectorNilUsesHelmValues",
+    "Select ServiceMonitors from all Helm releases, not only this release.",
+);
+const ETCD: (&str, &str) = (
+    "/kubeEtcd/service",
+    "Use etcd's HTTP metrics port, because the client port requires a certificate.",
+);
+const EXPORTER: (&str, &str) =
+    ("/prometheus-node-exporter/tolerations", "Monitor every node, including tainted nodes.");
+const WITHOUT_KUBE_PROXY: &[(&str, &str)] =
+    &[MONITORS, ("/kubeProxy", "Cilium replaces kube-proxy."), ETCD, EXPORTER];
+const WITH_KUBE_PROXY: &[(&str, &str)] = &[
+    MONITORS,
+    (
+        "/kubeProxy",
+        "kube-proxy serves metrics only on localhost, so Prometheus cannot scrape them.",
+    ),
+    ETCD,
+    EXPORTER,
+];
+
+fn values(c: &Context) -> Value {
+    let control_plane = c.design.control_plane.as_ref();
+    let servers = control_plane.map_or(&[][..], |cp| &cp.hosts);
+    let servers = c.topology.node_addresses(c.design, servers);
+    let component = scraped(&servers, json!({ "endpoints": servers }));
+    // etcd may run on separate hosts.
+    let members = control_plane.map_or(&[][..], |cp| &cp.etcd_hosts);
+    let members = c.topology.node_addresses(c.design, members);
+    let etcd = json!({
+        "enabled": true, "endpoints": members, "service": { "port": 2381, "targetPort": 2381 }
+    });
+    let mut values = json!({
+        "crds": { "enabled": true },
+        "prometheus": prometheus(c),
+        "alertmanager": alertmanager(c),
+        "grafana": {
+            "enabled": true, "rbac": { "namespaced": true },
+            "sidecar": { "dashboards": { "searchNamespace": c.design.cluster.monitoring() } },
+        }, "kubeProxy": { "enabled": false },
+        "kubeEtcd": scraped(&members, etcd), "kubeControllerManager": component,
+        "kubeScheduler": component,
+        "prometheus-node-exporter": {
+            "tolerations": [{ "operator": "Exists", "effect": "NoSchedule" }]
+        },
+    });
+    if c.design.cluster.gitops == Gitops::Argocd {
+        use_static_targets(&mut values);
+    }
+
+    // In a cloud, alerts select the nodes of a pool by label.
+    if c.design.cluster.distribution.is_cloud() {
+        let keys: std::collections::BTreeSet<_> = c
+            .design
+            .pools
+            .iter()
+            .flat_map(|pool| crate::plan::nodes::selector(c.design, pool).into_keys())
+            .collect();
+        values["kube-state-metrics"]["metricLabelsAllowlist"] =
+            json!([format!("nodes=[{}]", Vec::from_iter(keys).join(","))]);
+    }
+    values
+}
+
+/// A control plane component that the chart scrapes through an Endpoints object.
+struct Component {
+    values: &'static str,
+    /// The label by which the chart's rules and dashboards select the metrics.
+    job: &'static str,
+    port: u16,
+    uses_tls: bool,
+}
+
+const COMPONENTS: [Component; 3] = [
+    Component { values: "kubeEtcd", job: "kube-etcd", port: 2381, uses_tls: false },
+    Component {
+        values: "kubeControllerManager",
+        job: "kube-controller-manager",
+        port: 10257,
+        uses_tls: true,
+    },
+    Component { values: "kubeScheduler", job: "kube-scheduler", port: 10259, uses_tls: true },
+];
+
+/// Argo CD does not apply Endpoints, which its default `argocd-cm` excludes.
+fn use_static_targets(values: &mut Value) {
+    let mut jobs = Vec::new();
+    for component in &COMPONENTS {
+        let Some(addresses) = values[component.values]["endpoints"].as_array() else { continue };
+
+        let mut targets = Vec::new();
+        for address in addresses.iter().filter_map(Value::as_str) {
+            let host = if address.contains(':') { format!("[{address}]") } else { address.into() };
+            targets.push(format!("{host}:{}", component.port));
+        }
+        if targets.is_empty() {
+            continue;
+        }
+
+        let mut job =
+            json!({ "job_name": component.job, "static_configs": [{ "targets": targets }] });
+        if component.uses_tls {
+            job["scheme"] = "https".into();
+            job["authorization"] = json!({
+                "credentials_file": "/var/run/secrets/kubernetes.io/serviceaccount/token"
+            });
+            // As in the chart, because these components sign their own certificates.
+            job["tls_config"] = json!({ "insecure_skip_verify": true });
+        }
+        jobs.push(job);
+
+        // `enabled` keeps the component's rules and dashboards.
+        values[component.values] =
+            json!({ "enabled": true, "serviceMonitor": { "enabled": false } });
+    }
+
+    if !jobs.is_empty() {
+        values["prometheus"]["prometheusSpec"]["additionalScrapeConfigs"] = jobs.into();
+    }
+}
+
+/// The scrape settings for a control plane component. Managed control planes are not scraped.
+fn scraped(addresses: &[String], component: Value) -> Value {
+    if addresses.is_empty() { json!({ "enabled": false }) } else { component }
+}
+
+fn server(c: &Context) -> Value {
+    let (cpu, memory, disk) = match size(c) {
+        Size::Small => ("500m", "2Gi", 20),
+        Size::Medium => ("1", "8Gi", 50),
+        Size::Large => ("4", "32Gi", 100),
+        Size::Huge => ("8", "64Gi", 100),
+    };
+    let mut requests = json!({ "cpu": cpu, "memory": memory });
+    let (storage, disk) = claim(c).unwrap_or_else(|| {
+        requests["ephemeral-storage"] = format!("{}Gi", disk * 11 / 10).into();
+        (json!({ "emptyDir": { "sizeLimit": format!("{disk}Gi") } }), disk)
+    });
+    json!({
+        "replicas": if size(c) == Size::Small { 1 } else { replicas(c) },
+        "retention": retention(c),
+        "retentionSize": format!("{}GB", disk * 9 / 10),
+        "storageSpec": storage,
+        "resources": { "requests": requests, "limits": { "memory": memory } },
+        "ruleSelectorNilUsesHelmValues": false,
+        "serviceMonitorSelectorNilUsesHelmValues": false,
+        "podMonitorSelectorNilUsesHelmValues": false, "probeSelectorNilUsesHelmValues": false,
+    })
+}
+
+fn retention(c: &Context) -> String {
+    let Some(time) = c.design.cluster.retention else { return "15d".into() };
+
+    // Prometheus reads no fractions.
+    match time.value.ceil().to_integer() {
+        seconds if seconds % 3600 == 0 => format!("{}h", seconds / 3600),
+        seconds => format!("{seconds}s"),
+    }
+}
+
+/// The first part of a storage that suits Prometheus. Prometheus does not support NFS.
+fn metrics_storage<'a>(c: &Context<'a>) -> Option<(&'a Storage, usize)> {
+    let find = |defaults, suits: &dyn Fn(&Storage, usize) -> bool| {
+        let mut storages = c.design.storages.iter().filter(|_| c.design.lock.has(defaults));
+        storages.find_map(|storage| {
+            Some((storage, (0..=storage.parts().len()).find(|part| suits(storage, *part))?))
+        })
+    };
+
+    find(Defaults::METRICS_ON_BLOCK_STORAGE, &Storage::is_block).or_else(|| {
+        find(Defaults::METRICS_ON_FILE_STORAGE, &|storage, part| {
+            serves_every_node(c, storage, part)
+        })
+    })
+}
+
+/// Whether a file storage lets Prometheus move to any other node when its own node is drained.
+fn serves_every_node(c: &Context, storage: &Storage, part: usize) -> bool {
+    if storage.folder().is_some() {
+        return super::spread_replicas(c) == 1;
+    }
+
+    let untainted = c.design.pools.iter().filter(|pool| !pool.taint);
+    let mut hosts = untainted.flat_map(|pool| pool.hosts.iter());
+    storage.parts().get(part).is_some_and(|part| part.kind == PartKind::Filesystem)
+        && storage
+            .network()
+            .is_none_or(|network| hosts.all(|host| c.topology.address_on(*host, network).is_some()))
+}
+
+/// Advises if the final values of the release keep the metrics only in the pod.
+pub(in crate::plan::addons) fn ephemeral_metrics(
+    c: &Context,
+    release: &Release,
+) -> Option<Diagnostic> {
+    let server = &release.values["prometheus"]["prometheusSpec"];
+    let is_ephemeral =
+        server["storageSpec"]["emptyDir"].is_object() && server["remoteWrite"].is_null();
+    if !is_ephemeral || !c.design.cluster.sound || c.design.pools.is_empty() {
+        return None;
+    }
+
+    let mut help = match super::spread_replicas(c) {
+        _ if c.design.cluster.distribution.is_cloud() => String::new(),
+        1 => "declare `local_path` storage, or ".to_owned(),
+        _ => "declare `longhorn` or `ceph` storage, or ".to_owned(),
+    };
+    help += "name a StorageClass in the add-on's values, as `aic explain AIC1420` shows";
+
+    let mut advice =
+        Diagnostic::warning("AIC1420", "Prometheus loses its metrics when its node is drained")
+            .with_severity(Severity::Advice)
+            .at(c.design.cluster.at.field("observability"), "stores metrics in an `emptyDir`")
+            .help(help);
+    if !c.design.lock.has(Defaults::METRICS_ON_FILE_STORAGE) {
+        advice = advice
+            .note("CephFS and `local_path` storage are used only after `aic lock --defaults`");
+    }
+    Some(advice)
+}
+
+/// A volume on the design's storage, and its size in GiB. The size does not depend on the number of
+/// hosts, because the operator does not resize existing volumes.
+fn claim(c: &Context) -> Option<(Value, u32)> {
+    let (storage, part) = metrics_storage(c)?;
+    let size = match (storage.ceph(), storage.longhorn()) {
+        (Some(_), _) => 100,
+        (_, Some(_)) => 50,
+        _ => 20,
+    };
+    let spec = json!({
+        "storageClassName": storage.class(Some(part)), "accessModes": ["ReadWriteOnce"],
+        "resources": { "requests": { "storage": format!("{size}Gi") } },
+    });
+    Some((json!({ "volumeClaimTemplate": { "spec": spec } }), size))
+}
+
+fn prometheus(c: &Context) -> Value {
+    let mut value = json!({ "prometheusSpec": server(c) });
+    // The StorageClass is in a later sync wave, so Argo CD must not wait for the pods.
+    if c.design.cluster.gitops == Gitops::Argocd && claim(c).is_some() {
+        value["annotations"] = json!({ "argocd.argoproj.io/ignore-healthcheck": "true" });
+    }
+    value
+}
+
+fn alertmanager(c: &Context) -> Value {
+    let replicas = if size(c) == Size::Small { replicas(c) } else { 3 };
+    let mut value = json!({ "alertmanagerSpec": { "replicas": replicas } });
+    if let Some(alerts) = &c.design.cluster.alerts {
+        super::alertmanager::notify(alerts, &mut value);
+    }
+    value
+}

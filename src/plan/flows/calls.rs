@@ -1,0 +1,258 @@
+//! Flows between pods. Three rules decide which workload may call which:
+//!
+//! 1. The pods in a queue's namespace can call each other.
+//! 2. Workloads outside queues can call the open ports of every workload that is not exposed.
+//! 3. Every other call needs `reaches` on the caller, or `namespaces` on the port.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::core::v1::ServiceSpec;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+
+use super::{Builder, NAME, Namespaces, PART_OF, Peer, Pods, Port, Reason, Server, Tenant};
+use crate::k8s::manifests::{Object, kinds};
+use crate::language::design::{
+    Defaults, ServedPort, TrainingForm, Workload, WorkloadId, WorkloadWord,
+};
+use crate::plan::addons::Addons;
+use crate::plan::objects::kinds::{labelled, non_empty};
+use crate::plan::objects::metrics::{SERVER_PORT, is_scraped, scraped_port};
+
+const RAY_DASHBOARD_PORT: u16 = 8265;
+
+impl<'a> Builder<'a> {
+    pub(super) fn find_servers(&mut self) {
+        for (id, workload) in self.served_workloads() {
+            let servers = workload.parts().iter().map(|part| server_of_part(id, part)).collect();
+            self.flows.servers.insert(id, servers);
+        }
+
+        for manifest in self.manifests {
+            let servers = self.flows.servers.entry(manifest.workload).or_default();
+            for service in manifest.all_of(kinds::SERVICE) {
+                servers.extend(server_of_service(manifest.workload, service));
+            }
+        }
+    }
+
+    fn served_workloads(&self) -> Vec<(WorkloadId, &'a Workload)> {
+        self.workloads.iter().filter(|(_, workload)| workload.is_served()).copied().collect()
+    }
+
+    /// Adds a flow to some ports of a server. Without a port, there is no flow.
+    pub(super) fn allow_call(
+        &mut self,
+        source: Peer,
+        server: &Server,
+        ports: Vec<Port>,
+        reason: Reason,
+    ) {
+        if !ports.is_empty() {
+            self.allow(source, vec![Peer::Server(server.clone())], ports, reason);
+        }
+    }
+
+    fn allow_between(&mut self, pods: Pods, reason: Reason) {
+        self.allow(pods.clone().into(), vec![pods.into()], Vec::new(), reason);
+    }
+
+    /// The flows inside one namespace.
+    pub(super) fn add_neighbors(&mut self, namespace: &str, tenant: &Tenant) {
+        if tenant.has_queue {
+            self.allow_between(Pods::every(namespace), Reason::Queue);
+            return;
+        }
+
+        // As in a namespace of its own, only the callers' egress rules protect a chart.
+        if self.design.guest_chart(namespace).is_some() {
+            let pods = Pods::selected(namespace, not_generated());
+            self.allow_between(pods.clone(), Reason::Chart);
+            self.allow(Peer::Outside, vec![pods.into()], Vec::new(), Reason::Chart);
+        }
+
+        let design = self.design;
+        for id in tenant.workloads.iter().copied() {
+            let workload = &design.workloads[id];
+            let name = &workload.name;
+            if workload.word() == WorkloadWord::Manifest && !design.cluster.has_namespace(namespace)
+            {
+                self.allow_between(Pods::every(namespace), Reason::Manifest(id));
+            }
+            if !workload.roles().is_empty() {
+                self.allow_between(Pods::labelled(namespace, PART_OF, name), Reason::Roles(id));
+            }
+            if workload.nodes > 1 {
+                // Each replica of a job has its own name.
+                let pods = if workload.is_served() || workload.replicas <= 1 {
+                    Pods::labelled(namespace, NAME, name)
+                } else {
+                    Pods::named_in(namespace, super::pod_names(workload))
+                };
+                self.allow_between(pods, Reason::Replica(id));
+            }
+        }
+    }
+
+    pub(super) fn add_open_ports(&mut self, tenants: &BTreeMap<&str, Tenant>) {
+        let has_one_rule = self.design.lock.has(Defaults::ONE_CALLER_RULE);
+        self.flows.callers =
+            if has_one_rule { outside_queues(tenants) } else { self.callers_of_older_locks() };
+
+        for (id, workload) in self.served_workloads() {
+            // A second port of an exposed workload would lead around the gateway's authentication.
+            let is_protected = has_one_rule && !self.design.routes_to(workload).is_empty();
+            let is_service = workload.word() == WorkloadWord::Service;
+
+            for part in workload.parts() {
+                let server = server_of_part(id, &part);
+                let ports = ports_where(&part, |port| !port.is_guarded());
+
+                let others = if is_service { Peer::Outside } else { Peer::OtherPods };
+                self.allow_call(others, &server, ports.clone(), Reason::OpenPort);
+                if !is_protected {
+                    self.allow_call(Peer::Callers, &server, ports, Reason::OpenPort);
+                }
+            }
+        }
+    }
+
+    /// Before `defaults 4`, the callers are the services that have a port and no `reaches`.
+    fn callers_of_older_locks(&self) -> Vec<Pods> {
+        let mut callers = Vec::new();
+        for (_, workload) in &self.workloads {
+            if workload.word() == WorkloadWord::Service
+                && !workload.ports().is_empty()
+                && self.design.reaches_of(workload).next().is_none()
+            {
+                callers.push(Pods::labelled(&workload.namespace, NAME, &workload.name));
+            }
+        }
+        callers
+    }
+
+    pub(super) fn add_listed_namespaces(&mut self) {
+        for (id, workload) in self.served_workloads() {
+            for part in workload.parts() {
+                let server = server_of_part(id, &part);
+                for port in part.ports() {
+                    for namespace in &port.namespaces {
+                        let source = Pods::namespace(namespace).into();
+                        self.allow_call(
+                            source,
+                            &server,
+                            vec![Port::declared(port)],
+                            Reason::PortNamespaces,
+                        );
+                    }
+                }
+            }
+        }
+    }
+
+    pub(super) fn add_metrics(&mut self) {
+        let cluster = &self.design.cluster;
+        let prometheus = Peer::from(Pods::namespace(cluster.monitoring()));
+
+        for (id, workload) in self.served_workloads() {
+            let needs_monitor = is_scraped(workload);
+
+            for part in workload.parts() {
+                let server = server_of_part(id, &part);
+                let first = scraped_port(&part).map_or(Port::tcp(SERVER_PORT), Port::declared);
+
+                let mut optional = Vec::new();
+                if cluster.observability && workload.inference().is_some() {
+                    optional = ports_where(&part, ServedPort::is_guarded);
+                }
+                if part.ports().is_empty() && !part.autoscale().is_empty() {
+                    optional.push(first.clone());
+                }
+
+                if needs_monitor {
+                    optional.retain(|port| *port != first);
+                    self.allow_call(prometheus.clone(), &server, vec![first], Reason::Autoscaling);
+                }
+                self.allow_call(prometheus.clone(), &server, optional, Reason::Metrics);
+            }
+        }
+    }
+
+    /// The KubeRay operator submits a job to the dashboard of the head pod.
+    pub(super) fn add_ray_operator(&mut self, addons: Option<&Addons>) {
+        // The namespace of an existing operator is unknown.
+        let namespaces = match addons.and_then(|addons| addons.find("kuberay-operator")) {
+            Some(release) => Namespaces::Named(release.namespace().to_owned()),
+            None => Namespaces::All,
+        };
+        let selector = Some(labelled("app.kubernetes.io/component", "kuberay-operator"));
+        let operator = Peer::from(Pods { namespaces, selector });
+
+        for (id, workload) in self.workloads.clone() {
+            let manifests = self.manifests.iter().filter(|manifest| manifest.workload == id);
+            let mut objects = manifests.flat_map(|manifest| &manifest.objects);
+            let is_ray = workload.training().is_some_and(|job| job.form == TrainingForm::Rayjob)
+                || objects.any(|own| own.group() == "ray.io" && own.home == workload.namespace);
+
+            if is_ray {
+                let head = Pods::labelled(&workload.namespace, "ray.io/node-type", "head");
+                let ports = vec![Port::tcp(RAY_DASHBOARD_PORT)];
+                self.allow(operator.clone(), vec![head.into()], ports, Reason::RayOperator(id));
+            }
+        }
+    }
+}
+
+/// The namespaces that have workloads and no queue. Only administrators start pods there.
+fn outside_queues(tenants: &BTreeMap<&str, Tenant>) -> Vec<Pods> {
+    let mut callers = Vec::new();
+    for (namespace, tenant) in tenants {
+        if !tenant.has_queue && !tenant.workloads.is_empty() {
+            callers.push(Pods::every(namespace));
+        }
+    }
+    callers
+}
+
+fn not_generated() -> LabelSelector {
+    let other = LabelSelectorRequirement {
+        key: "app.kubernetes.io/managed-by".into(),
+        operator: "NotIn".into(),
+        values: Some(vec!["aic".into()]),
+    };
+    LabelSelector { match_expressions: Some(vec![other]), match_labels: None }
+}
+
+fn ports_where(part: &Workload, is_wanted: fn(&ServedPort) -> bool) -> Vec<Port> {
+    part.ports().iter().filter(|port| is_wanted(port)).map(Port::declared).collect()
+}
+
+fn server_of_part(workload: WorkloadId, part: &Workload) -> Server {
+    Server {
+        workload,
+        name: part.name.clone(),
+        service: part.service_name(),
+        pods: Pods::labelled(&part.namespace, NAME, &part.name),
+        ports: part.ports().iter().map(Port::declared).collect(),
+    }
+}
+
+/// `None` if the Service has no selector or no port.
+fn server_of_service(workload: WorkloadId, service: &Object) -> Option<Server> {
+    let spec: ServiceSpec = serde_json::from_value(service.root.get("spec")?.json()).ok()?;
+    let selector = LabelSelector { match_labels: Some(spec.selector?), match_expressions: None };
+
+    let mut ports = Vec::new();
+    for port in spec.ports? {
+        let target = port.target_port.unwrap_or(IntOrString::Int(port.port));
+        ports.push(Port { target, protocol: port.protocol, name: None });
+    }
+
+    Some(Server {
+        workload,
+        name: service.name.clone(),
+        service: service.name.clone(),
+        pods: Pods::selected(&service.home, selector),
+        ports: non_empty(ports)?,
+    })
+}

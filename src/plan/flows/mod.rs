@@ -1,0 +1,293 @@
+//! The list of allowed connections. NetworkPolicies, gateway allow lists, PodMonitors, the bundle's
+//! tables and the reachability rules read this list, and decide nothing themselves.
+
+mod calls;
+mod external;
+mod gateways;
+mod peer;
+mod platform;
+mod query;
+
+use std::collections::BTreeMap;
+
+pub(crate) use gateways::{GATEWAY_LABEL, PICKER_PORT, gateway_addresses, member_label};
+pub(crate) use peer::{Entity, NAME, Namespaces, PART_OF, Peer, Pods, Port, Server};
+pub(crate) use query::matches_name;
+
+use crate::k8s::manifests::Manifest;
+use crate::language::design::{Design, Origin, QueueId, Reaches, Workload, WorkloadId};
+use crate::plan::addons::Addons;
+use crate::plan::topology::Topology;
+
+/// Connections that a source may open. Replies need no flow.
+pub(crate) struct Flow {
+    pub source: Peer,
+    pub destinations: Vec<Peer>,
+    /// Empty if all ports are open.
+    pub ports: Vec<Port>,
+    pub reason: Reason,
+}
+
+#[derive(Clone, PartialEq)]
+pub(crate) enum Reason {
+    Dns,
+    ApiServer,
+    /// The provider's server for workload credentials.
+    Identity,
+    Internet,
+    Proxy,
+    Storage,
+    /// The pods share the namespace of a queue.
+    Queue,
+    /// The pods share the namespace of a user manifest.
+    Manifest(WorkloadId),
+    /// The pods belong to a chart in the namespace of a workload.
+    Chart,
+    /// The roles of a model exchange the KV cache.
+    Roles(WorkloadId),
+    /// The pods form one replica on several nodes.
+    Replica(WorkloadId),
+    /// The port sets neither `expose` nor `namespaces`.
+    OpenPort,
+    /// The port lists the source in `namespaces`.
+    PortNamespaces,
+    Reaches(Owner),
+    /// Prometheus may scrape a model server, if the user adds a monitor.
+    Metrics,
+    /// Prometheus must scrape a model server, because its autoscaler queries the metrics.
+    Autoscaling,
+    RayOperator(WorkloadId),
+    /// A step on the way from a gateway to the pods of the named route.
+    Route {
+        workload: WorkloadId,
+        name: String,
+        hop: Hop,
+    },
+    /// The `from` field of a gateway or a port.
+    Client,
+    /// Pods whose `reaches` block contains the gateway.
+    PodClient,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Hop {
+    Backend,
+    AcmeSolver,
+    Picker,
+    /// The endpoint picker reads the metrics of the replicas.
+    Replicas,
+}
+
+/// The declaration that has a `reaches` block.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Owner {
+    Queue(QueueId),
+    Workload(WorkloadId),
+}
+
+impl Owner {
+    pub fn origin(self, design: &Design) -> &Origin {
+        match self {
+            Self::Queue(id) => &design.queues[id].at,
+            Self::Workload(id) => &design.workloads[id].at,
+        }
+    }
+}
+
+impl Reason {
+    pub fn describe(&self, design: &Design) -> String {
+        let text = match self {
+            Self::Dns => "DNS",
+            Self::ApiServer => "Kubernetes API",
+            Self::Identity => "workload identity",
+            Self::Internet => "internet access",
+            Self::Proxy => "HTTP proxy",
+            Self::Storage => "storage of mounted volumes",
+            Self::Queue => "same queue",
+            Self::Manifest(_) => "same manifest namespace",
+            Self::Chart => "pods of a chart",
+            Self::Roles(_) => "roles of one model",
+            Self::Replica(_) => "pods of one replica",
+            Self::OpenPort => "open port",
+            Self::PortNamespaces => "namespaces of the port",
+            Self::Metrics => "metrics",
+            Self::Autoscaling => "metrics for autoscaling",
+            Self::RayOperator(_) => "Ray job submission",
+            Self::Client => "gateway client",
+            Self::PodClient => "pods that reach the gateway",
+            Self::Reaches(owner) => return format!("reaches of {}", owner.origin(design).source),
+            Self::Route { name, .. } => return format!("route {name}"),
+        };
+        text.to_owned()
+    }
+}
+
+/// All flows of a design. In the namespaces of queues and workloads, everything else is denied.
+#[derive(Default)]
+pub(crate) struct Flows {
+    list: Vec<Flow>,
+    /// The pods that [`Peer::Callers`] stands for.
+    callers: Vec<Pods>,
+    /// Everything that has a Service or serves metrics, even if no flow leads to it.
+    servers: BTreeMap<WorkloadId, Vec<Server>>,
+    index: query::Index,
+}
+
+impl Flows {
+    /// Without `addons`, the pods of an operator are selected in all namespaces.
+    pub fn of(
+        design: &Design,
+        topology: &Topology,
+        manifests: &[Manifest],
+        addons: Option<&Addons>,
+    ) -> Self {
+        let mut builder = Builder::new(design, topology, manifests);
+        let tenants = builder.tenants();
+
+        builder.find_servers();
+        for (namespace, tenant) in &tenants {
+            builder.add_platform(namespace);
+            builder.add_external(namespace, tenant);
+            builder.add_neighbors(namespace, tenant);
+        }
+
+        builder.add_open_ports(&tenants);
+        builder.add_listed_namespaces();
+        builder.add_metrics();
+        builder.add_reaches();
+        builder.add_ray_operator(addons);
+        builder.add_routes();
+        builder.add_clients();
+
+        let mut flows = builder.flows;
+        flows.index = query::Index::of(&flows.list);
+        flows
+    }
+}
+
+/// A namespace that denies all traffic by default.
+#[derive(Default)]
+struct Tenant {
+    has_queue: bool,
+    workloads: Vec<WorkloadId>,
+}
+
+struct Builder<'a> {
+    design: &'a Design,
+    topology: &'a Topology,
+    manifests: &'a [Manifest],
+    /// The valid workloads, in the order of their flows.
+    workloads: Vec<(WorkloadId, &'a Workload)>,
+    flows: Flows,
+}
+
+impl<'a> Builder<'a> {
+    fn new(design: &'a Design, topology: &'a Topology, manifests: &'a [Manifest]) -> Self {
+        let mut workloads = design.in_stable_order(&design.workloads);
+        workloads.retain(|(_, workload)| workload.sound);
+        Self { design, topology, manifests, workloads, flows: Flows::default() }
+    }
+
+    fn tenants(&self) -> BTreeMap<&'a str, Tenant> {
+        let mut tenants: BTreeMap<&str, Tenant> = BTreeMap::new();
+        for queue in &self.design.queues {
+            tenants.entry(&queue.namespace).or_default().has_queue = true;
+        }
+        for namespace in self.design.volumes.iter().flat_map(|volume| &volume.namespaces) {
+            tenants.entry(namespace).or_default();
+        }
+        for (id, workload) in &self.workloads {
+            if uses_own_namespace(self.design, self.manifests, *id) {
+                tenants.entry(&workload.namespace).or_default();
+            }
+        }
+
+        for (id, workload) in &self.workloads {
+            if let Some(tenant) = tenants.get_mut(workload.namespace.as_str()) {
+                tenant.workloads.push(*id);
+            }
+        }
+        tenants
+    }
+
+    /// Adds a flow, unless it has no destination.
+    fn allow(&mut self, source: Peer, destinations: Vec<Peer>, ports: Vec<Port>, reason: Reason) {
+        if !destinations.is_empty() {
+            self.flows.list.push(Flow { source, destinations, ports, reason });
+        }
+    }
+
+    /// Adds the `reaches` blocks of all queues, and then those of all workloads.
+    fn add_reaches(&mut self) {
+        for (id, queue) in self.design.in_stable_order(&self.design.queues) {
+            if let Some(reaches) = queue.reaches.as_ref().filter(|_| queue.sound) {
+                self.add_block(Pods::every(&queue.namespace), reaches, Owner::Queue(id));
+            }
+        }
+        for (id, workload) in self.workloads.clone() {
+            if let Some(reaches) = &workload.reaches {
+                let pods = Pods::named_in(&workload.namespace, pod_names(workload));
+                self.add_block(pods, reaches, Owner::Workload(id));
+            }
+        }
+    }
+
+    fn add_block(&mut self, pods: Pods, reaches: &Reaches, owner: Owner) {
+        let source = Peer::Pods(pods);
+        let reason = Reason::Reaches(owner);
+
+        let mut networks = self.reached_ranges(reaches);
+        networks.extend(self.reached_gateways(reaches));
+        self.allow(source.clone(), networks, Vec::new(), reason.clone());
+
+        let mut addons = Vec::new();
+        for id in &reaches.addons {
+            addons.push(Pods::namespace(self.design.addons[*id].namespace()).into());
+        }
+        self.allow(source.clone(), addons, Vec::new(), reason.clone());
+
+        if reaches.proxy {
+            self.add_proxy(source.clone(), reason.clone());
+        }
+
+        for id in &reaches.workloads {
+            for server in self.flows.servers_of(*id).to_vec() {
+                self.allow_call(source.clone(), &server, server.ports.clone(), reason.clone());
+            }
+        }
+
+        let names = reaches.names.iter().cloned().map(Peer::Name).collect();
+        self.allow(source.clone(), names, Vec::new(), reason.clone());
+
+        if self.needs_node_entity(reaches) {
+            self.allow(source, vec![Peer::Entity(Entity::Nodes)], Vec::new(), reason);
+        }
+    }
+}
+
+/// False for a user manifest that has all its objects in other namespaces.
+pub(crate) fn uses_own_namespace(
+    design: &Design,
+    manifests: &[Manifest],
+    workload: WorkloadId,
+) -> bool {
+    let Some(manifest) = manifests.iter().find(|own| own.workload == workload) else { return true };
+    let namespace = &design.workloads[workload].namespace;
+
+    let is_written = manifest.objects.iter().any(|own| own.namespace.as_ref() == Some(namespace));
+    manifest.omits_namespace()
+        || is_written && design.lock.has(crate::language::design::Defaults::WRITTEN_NAMESPACES)
+}
+
+/// Whether a flow of a job needs the name label, because it does not apply to the whole namespace.
+pub(crate) fn selects_by_name(design: &Design, job: &Workload) -> bool {
+    let has_queue = design.queues.iter().any(|queue| queue.namespace == job.namespace);
+    job.reaches.is_some()
+        || design.has_internet(job) != design.is_open(&job.namespace)
+        || job.nodes > 1 && !has_queue
+}
+
+/// The values of the name label on the pods of a workload.
+fn pod_names(workload: &Workload) -> Vec<String> {
+    workload.parts().iter().map(|part| part.name.clone()).collect()
+}

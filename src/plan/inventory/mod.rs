@@ -1,0 +1,152 @@
+//! Reads the host inventories and cable lists of an existing cluster, and adds their data to the
+//! design that references them.
+
+mod ansible;
+mod cables;
+mod columns;
+mod hosts;
+mod reader;
+
+use std::sync::Arc;
+
+use crate::language::design::{Design, FabricId, RowFault};
+use crate::support::base::sheet::{self, Row};
+use crate::support::base::{FileId, Missing, Span};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+pub(crate) use cables::ListedCable;
+pub use reader::without_secrets;
+
+/// Loads a project file.
+type Include<'a> = &'a dyn Fn(&str) -> Result<(FileId, Arc<str>), Missing>;
+
+/// Reads all inventories and cable lists that a design references. Errors are stored in the design
+/// for rules to report.
+pub fn read(design: &mut Design, include: Include) {
+    read_tables(design, include, &ReadCells::default());
+}
+
+/// The cells that were read, for each table. Diagnostics may show only these cells.
+pub(crate) type ReadCells = RefCell<BTreeMap<FileId, Vec<Span>>>;
+
+/// Like [`read`], and records the cells that were read.
+pub(crate) fn read_tables(design: &mut Design, include: Include, read_cells: &ReadCells) {
+    design.lists.inventory.extend(columns::check_keys(design));
+    read_inventories(design, include, read_cells);
+    // Several fabrics can share one list, which is read once.
+    let mut lists: BTreeMap<String, Vec<FabricId>> = BTreeMap::new();
+    for (id, fabric) in design.fabrics.with_ids() {
+        fabric.cabling.iter().for_each(|path| lists.entry(path.clone()).or_default().push(id));
+    }
+    for (path, ids) in lists {
+        let mut errors = Vec::new();
+        let file = open(include, read_cells, &path, design.fabrics[ids[0]].at.field("cabling"));
+        match file.and_then(|file| cables::read(design, &ids, &file, &mut errors)) {
+            Ok(rows) => ids.iter().zip(rows).for_each(|(id, rows)| design.fabrics[*id].rows = rows),
+            Err(error) => errors.push(error),
+        }
+        design.lists.cabling.extend(errors);
+    }
+}
+
+fn read_inventories(design: &mut Design, include: Include, read_cells: &ReadCells) {
+    let at = design.cluster.at.field("inventory");
+    let read = |path: &String| reader::read(design, &open(include, read_cells, path, at)?);
+    match design.cluster.inventory.iter().map(read).collect::<Result<Vec<_>, _>>() {
+        Ok(lists) if lists.is_empty() => {}
+        Ok(lists) => hosts::apply_inventories(design, &lists),
+        Err(error) => design.lists.inventory.push(error),
+    }
+}
+
+/// A host in an inventory.
+#[derive(Clone, Debug)]
+pub(crate) struct ListedHost {
+    pub name: String,
+    /// The address, BMC address, MAC address and serial number. Unknown values are empty.
+    pub details: [String; 4],
+}
+
+/// The contents of a table.
+pub(crate) enum Listed {
+    Hosts(Vec<ListedHost>),
+    Cables(Vec<ListedCable>),
+}
+
+/// Reads an inventory or a cable list that no design references.
+pub(crate) fn read_list(path: &str, id: FileId, text: &str) -> Result<Listed, RowFault> {
+    use columns::Column;
+    let (design, read_cells) = (Design::default(), ReadCells::default());
+    let named_at = Span { file: id, start: 0, end: 0 };
+    let file = File { path, id, read_cells: &read_cells, text: text.into(), named_at };
+    if let Some(cables) = cables::read_all(&design, &file) {
+        return cables.map(Listed::Cables);
+    }
+    let host = |entry: &reader::Entry| {
+        let name =
+            entry.cells.get(&Column::Name).filter(|_| hosts::unmatched_name(entry).is_some())?;
+        let details = [Column::Address, Column::Bmc, Column::Mac, Column::Serial].map(|column| {
+            entry.cells.get(&column).map(|cell| cell.text.clone()).unwrap_or_default()
+        });
+        Some(ListedHost { name: name.text.clone(), details })
+    };
+    Ok(Listed::Hosts(reader::read(&design, &file)?.entries.iter().filter_map(host).collect()))
+}
+
+/// An inventory or cable list file.
+struct File<'a> {
+    path: &'a str,
+    id: FileId,
+    read_cells: &'a ReadCells,
+    text: Arc<str>,
+    /// The span of the field that references the file.
+    named_at: Span,
+}
+
+fn open<'a>(
+    include: Include,
+    read_cells: &'a ReadCells,
+    path: &'a str,
+    named_at: Span,
+) -> Result<File<'a>, RowFault> {
+    if [".xls", ".ods", ".numbers"].iter().any(|end| path.ends_with(end)) {
+        return Err(RowFault::new(
+            named_at,
+            format!("{path} is a spreadsheet workbook, which aic cannot read"),
+            "save the sheet as CSV UTF-8",
+        ));
+    }
+    let (id, text) = include(path).map_err(|missing| {
+        let help = if missing.absent {
+            "use a path relative to the project root"
+        } else {
+            "save the file as CSV UTF-8"
+        };
+        RowFault::new(named_at, missing.why, help)
+    })?;
+    Ok(File { path, id, read_cells, text, named_at })
+}
+
+impl File<'_> {
+    /// Parses the file as a table. No cell is shown in diagnostics until [`File::show`] is called.
+    fn rows(&self) -> Result<Vec<Row>, RowFault> {
+        self.first_rows(usize::MAX)
+    }
+
+    fn first_rows(&self, limit: usize) -> Result<Vec<Row>, RowFault> {
+        self.show(Vec::new());
+        let Some(start) = sheet::unclosed_quote(&self.text).map(|start| start as u32) else {
+            return Ok(sheet::first_rows(self.id, &self.text, limit));
+        };
+        Err(RowFault::new(
+            Span { file: self.id, start, end: start + 1 },
+            sheet::UNCLOSED_QUOTE.to_owned(),
+            sheet::CLOSE_QUOTE,
+        ))
+    }
+
+    fn show(&self, cells: Vec<Span>) {
+        self.read_cells.borrow_mut().insert(self.id, cells);
+    }
+}

@@ -1,0 +1,14 @@
+//! Everything that follows from a design.
+//!
+//! - In: a `Design`, its manifests, its inventories and its lock file.
+//! - Out: cables, addresses, nodes, placed pods, Helm releases and allowed connections.
+//! - Not here: the rules that judge a finished plan, or writing a bundle.
+
+pub(crate) mod addons;
+pub(crate) mod flows;
+pub mod inventory;
+pub mod lock;
+pub mod nodes;
+pub(crate) mod objects;
+pub(crate) mod simulate;
+pub mod topology;

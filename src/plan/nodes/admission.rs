@@ -1,0 +1,307 @@
+//! Decides whether a pod from a user manifest can run on a node, based on its node selector, node
+//! affinity and tolerations.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::filter::NodeFilter;
+use super::levels::{kubelet_labels, provider_labels};
+use super::{NodeTaint, Nodes, runtime};
+use crate::k8s::manifests::yaml::Node;
+use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::devices::{Discovered, Gpus};
+use crate::language::design::{
+    Design, Existing, HostId, Pool, PoolId, PoolRole, QueueId, Scheduler, Workload,
+};
+
+/// The reason that a pod cannot run on a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Refusal {
+    /// The node lacks this label, formatted as `key=value`.
+    Label(String),
+    /// The node does not match the pod's required node affinity.
+    Affinity,
+    /// The pod does not tolerate this taint.
+    Taint(String),
+    /// The pod claims GPUs through DRA, but the node allocates GPUs with a device plugin.
+    NoClaims,
+}
+
+/// Pods from a manifest, with the scheduling constraints that the design and their queue add.
+pub struct Applicant<'a> {
+    design: &'a Design,
+    pods: &'a Pods,
+    /// The allowed pools. Empty means all pools.
+    pools: Vec<PoolId>,
+    /// Whether `aic` or a controller adds the required tolerations.
+    tolerant: bool,
+}
+
+impl<'a> Applicant<'a> {
+    /// Collects the constraints. Kueue adds the node selector and tolerations of one of the queue's
+    /// pools.
+    pub fn new(design: &'a Design, workload: &Workload, object: &Object, pods: &'a Pods) -> Self {
+        let is_queued = design.cluster.scheduler == Scheduler::Kueue
+            && (object.queue().is_some()
+                || workload.queue.is_some() && pods.controller.is_queued());
+        let queue = queue_of(design, workload, object).filter(|_| is_queued);
+        let pinned = design.pool_of(workload).filter(|_| is_placed(pods)).map(|pool| vec![pool]);
+        let pools = pinned.or(queue.map(|id| design.queues[id].pools.clone())).unwrap_or_default();
+        Self { design, pods, tolerant: !pools.is_empty() || is_queued || pods.partial, pools }
+    }
+
+    /// A key that is equal for pods with equal requests if the same nodes refuse them.
+    pub(crate) fn constraints(&self) -> String {
+        let fields = ["nodeSelector", "affinity.nodeAffinity", "tolerations", "runtimeClassName"];
+        let values = fields.map(|field| Some(self.pods.spec()?.get_path(field)?.json()));
+        format!("{:?} {} {:?} {values:?}", self.pools, self.tolerant, self.pods.claimed)
+    }
+
+    /// The nodes in the allowed pools.
+    pub fn hosts(&self, nodes: &Nodes) -> impl Iterator<Item = HostId> {
+        let is_open = |pool: PoolId| self.pools.is_empty() || self.pools.contains(&pool);
+        self.design
+            .hosts
+            .ids()
+            .into_iter()
+            .filter(move |host| nodes.pool_of_host[*host].is_some_and(is_open))
+    }
+
+    /// The reason, if any, that the pods cannot run on `host`.
+    pub fn refusal(&self, nodes: &Nodes, host: HostId) -> Option<Refusal> {
+        let pool = &self.design.pools[nodes.pool_of_host[host]?];
+        if self
+            .pods
+            .claimed
+            .is_some_and(|(name, _)| !super::resources::by_claim(self.design, pool, name))
+        {
+            return Some(Refusal::NoClaims);
+        }
+        refusal(
+            self.design,
+            nodes,
+            self.pods.spec()?,
+            host,
+            self.tolerant && pool.role == PoolRole::Declared,
+        )
+    }
+}
+
+/// Whether `aic` can write the workload's `pool` placement into the pod template.
+pub fn is_placed(pods: &Pods) -> bool {
+    pods.pointer.is_some() && pods.controller.kind() != "DaemonSet"
+}
+
+/// The queue in the design to which the object is submitted.
+pub fn queue_of(design: &Design, workload: &Workload, object: &Object) -> Option<QueueId> {
+    match object.queue() {
+        Some(name) => design.queues.position(|queue| queue.name == name.as_str()),
+        None => workload.queue,
+    }
+}
+
+/// Whether a node matches any of the node selector terms. An empty list matches every node.
+pub fn is_among(design: &Design, nodes: &Nodes, terms: &[Arc<Node>], host: HostId) -> bool {
+    nodes.pool_of_host[host]
+        .is_some_and(|pool| Labels::new(design, nodes, pool, host).match_terms(terms))
+}
+
+/// The reason, if any, that a pod with this `spec` cannot run on `host`. If `placed` is true, the
+/// design assigns the pod to the pool, so the pool's taints are ignored.
+pub fn refusal(
+    design: &Design,
+    nodes: &Nodes,
+    spec: &Node,
+    host: HostId,
+    placed: bool,
+) -> Option<Refusal> {
+    let pool = nodes.pool_of_host[host]?;
+    if spec.get("nodeSelector").or(spec.get("affinity")).is_some() {
+        let labels = Labels::new(design, nodes, pool, host);
+        if let Some(label) = labels.missing(spec) {
+            return Some(Refusal::Label(label));
+        }
+        if !labels.match_affinity(spec) {
+            return Some(Refusal::Affinity);
+        }
+    }
+    // A RuntimeClass adds the node selector and tolerations of its pool.
+    match spec.text_at(&["runtimeClassName"]).and_then(|class| pool_of_class(design, class)) {
+        Some((owner, class)) if owner != pool => {
+            Some(Refusal::Label(format!("the pool label of RuntimeClass {class}")))
+        }
+        None if !placed => untolerated_taint(design, &nodes.taints[pool], spec),
+        _ => None,
+    }
+}
+
+/// Whether the node selector and the node affinity match `host`, whatever labels it also has.
+pub(crate) fn certainly_selects(design: &Design, nodes: &Nodes, spec: &Node, host: HostId) -> bool {
+    nodes.pool_of_host[host].is_some_and(|pool| {
+        let labels = Labels { is_strict: true, ..Labels::new(design, nodes, pool, host) };
+        labels.missing(spec).is_none() && labels.match_affinity(spec)
+    })
+}
+
+/// Returns the pool that uses a RuntimeClass, and the class name.
+pub(crate) fn pool_of_class(design: &Design, class: &str) -> Option<(PoolId, String)> {
+    design.pools.with_ids().find_map(|(id, pool)| {
+        let (name, _) = runtime::class(design, pool)?;
+        (name == class).then_some((id, name))
+    })
+}
+
+/// EKS, GKE and AKS run the ExtendedResourceToleration admission plugin. It adds a `NoSchedule`
+/// toleration for each extended resource that a pod requests. Sources: the providers' lists of
+/// admission controllers.
+fn is_tolerated_on_admission(design: &Design, spec: &Node, taint: &NodeTaint) -> bool {
+    design.cluster.distribution.is_cloud()
+        && taint.effect == "NoSchedule"
+        && taint.key.contains('/')
+        && spec.all("*.*.resources.*").any(|amounts| amounts.get(&taint.key).is_some())
+}
+
+fn untolerated_taint(design: &Design, taints: &[NodeTaint], spec: &Node) -> Option<Refusal> {
+    taints
+        .iter()
+        .filter(|taint| !is_tolerated_on_admission(design, spec, taint))
+        .find(|taint| taint.effect != "PreferNoSchedule" && !tolerates(spec, taint))
+        .map(|taint| Refusal::Taint(taint.text()))
+}
+
+pub(crate) fn tolerates(spec: &Node, taint: &NodeTaint) -> bool {
+    spec.list(&["tolerations"]).iter().any(|toleration| covers(toleration, taint))
+}
+
+/// Whether a toleration matches a taint.
+fn covers(toleration: &Node, taint: &NodeTaint) -> bool {
+    let text = |field: &str| Some(toleration.str(field)).filter(|text| !text.is_empty());
+    let exists = text("operator") == Some("Exists");
+    text("key").map_or(exists, |key| key == taint.key)
+        && text("effect").is_none_or(|effect| effect == taint.effect)
+        && (exists || text("value").unwrap_or("") == taint.value.as_deref().unwrap_or(""))
+}
+
+/// The domains of the label keys that cloud providers set.
+const PROVIDER_DOMAINS: [&str; 9] = [
+    "amazonaws.com",
+    "k8s.aws",
+    "aws.com",
+    "eksctl.io",
+    "google.com",
+    "gke.io",
+    "azure.com",
+    "topology.kubernetes.io",
+    "beta.kubernetes.io",
+];
+
+/// The labels that the bundle, the kubelet and feature discovery set on a node.
+struct Labels<'a> {
+    design: &'a Design,
+    pool: &'a Pool,
+    host: HostId,
+    nodes: &'a Nodes,
+    bundle: &'a BTreeMap<String, String>,
+    kubelet: BTreeMap<String, String>,
+    gpus: Option<Gpus<'a>>,
+    discovered: OnceCell<Discovered>,
+    /// Whether an unknown label fails every test, instead of passing it.
+    is_strict: bool,
+}
+
+impl<'a> Labels<'a> {
+    fn new(design: &'a Design, nodes: &'a Nodes, pool: PoolId, host: HostId) -> Self {
+        let (pool, bundle) = (&design.pools[pool], &nodes.labels[host]);
+        let mut kubelet = kubelet_labels(design, pool, host);
+        let of_provider = provider_labels(design, pool, host).into_iter();
+        kubelet.extend(of_provider.map(|(key, value)| (key.to_owned(), value)));
+        Self {
+            design,
+            pool,
+            host,
+            nodes,
+            bundle,
+            kubelet,
+            gpus: Gpus::of(design, pool),
+            discovered: OnceCell::new(),
+            is_strict: false,
+        }
+    }
+
+    /// Whether the node may have a label. An empty `value` matches any value.
+    fn is_possible(&self, key: &str, value: &str) -> bool {
+        // The pod's controller fills in `{{…}}`.
+        if key.starts_with("feature.node.kubernetes.io/") || value.contains("{{") {
+            return true;
+        }
+        if self.label(key).is_some() {
+            return false;
+        }
+
+        match self.discovered(key) {
+            Some(values) => values.iter().any(|known| value.is_empty() || known == value),
+            None => self.gpus.is_some_and(|gpus| gpus.may_discover(key)) || self.is_unknown(key),
+        }
+    }
+
+    /// The possible values of a label of GPU Feature Discovery.
+    fn discovered(&self, key: &str) -> Option<&[String]> {
+        let gpus = self.gpus.filter(|gpus| gpus.may_discover(key))?;
+        let system = &self.design.hosts[self.host].system;
+        self.discovered.get_or_init(|| gpus.discovered_labels(system)).get(key).map(Vec::as_slice)
+    }
+
+    /// Whether a cloud provider or the owner of an existing cluster may set the key.
+    fn is_unknown(&self, key: &str) -> bool {
+        let cluster = &self.design.cluster;
+        let domain = key.split('/').next().unwrap_or("");
+        let is_predicted = ["nvidia.com", "amd.com"].contains(&domain)
+            || domain.contains(&cluster.label_domain)
+            || key == "cloud.google.com/gke-accelerator" && self.pool.gpu.is_none();
+        let is_of_provider = PROVIDER_DOMAINS.iter().any(|known| domain.ends_with(known))
+            || key.starts_with("k8s.io/cloud-provider-");
+        // If the design sets a key on some pools, it describes the key for all nodes.
+        let is_described = || {
+            let mut firsts = self.design.pools.iter().filter_map(|pool| pool.hosts.first());
+            firsts.any(|host| self.nodes.labels[*host].contains_key(key))
+        };
+        !is_predicted
+            && (cluster.has(Existing::Kubernetes)
+                || cluster.distribution.is_cloud() && is_of_provider)
+            && !is_described()
+    }
+
+    /// The first label of a pod's selector that the host does not have.
+    fn missing(&self, spec: &Node) -> Option<String> {
+        let &(key, value) = self.missing_labels(spec.get("nodeSelector")?).first()?;
+        Some(format!("{key}={value}"))
+    }
+}
+
+impl NodeFilter for Labels<'_> {
+    fn name(&self) -> Option<&str> {
+        let cluster = &self.design.cluster;
+        let is_named_by_provider =
+            cluster.distribution.is_cloud() && !cluster.has(Existing::Kubernetes);
+        (!is_named_by_provider).then_some(&self.design.hosts[self.host].name)
+    }
+
+    fn label(&self, key: &str) -> Option<&str> {
+        if let Some(value) = self.bundle.get(key).or_else(|| self.kubelet.get(key)) {
+            return Some(value);
+        }
+        match self.discovered(key)? {
+            [only] if self.gpus?.has_discovery() => Some(only),
+            _ => None,
+        }
+    }
+
+    fn may_have(&self, key: &str, value: &str) -> bool {
+        !self.is_strict && self.is_possible(key, value)
+    }
+
+    fn may_lack(&self, key: &str) -> bool {
+        !self.is_strict || !self.is_possible(key, "")
+    }
+}

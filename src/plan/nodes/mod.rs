@@ -1,0 +1,435 @@
+//! The Kubernetes view of a design: node labels, taints and resources, the pod shapes of each
+//! workload, and the hosts on which they are admitted and placed.
+
+pub mod admission;
+pub(crate) mod clouds;
+pub(crate) mod defaults;
+pub(crate) mod dra;
+pub(crate) mod filter;
+pub mod levels;
+pub(crate) mod patched;
+pub mod placement;
+pub(crate) mod pods;
+pub mod queues;
+pub(crate) mod registration;
+pub mod resources;
+pub mod runtime;
+pub mod sandbox;
+
+use crate::support::base::{Id, Table};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::k8s::manifests::Manifest;
+use crate::language::design::{
+    Defaults, Design, Host, HostId, Level, Pool, PoolId, PoolRole, StorageId, System, Taint,
+    TaintEffect, Workload, devices,
+};
+use crate::plan::topology::Topology;
+
+#[doc(hidden)]
+pub use crate::plan::simulate::{attributes, collectives};
+pub use pods::PodShape;
+pub(crate) use pods::{SIDECAR_MEMORY, SIDECAR_MILLICORES};
+use resources::amount;
+pub use resources::{Resources, format_amount};
+
+/// A Kubernetes node taint.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeTaint {
+    /// The taint key.
+    pub key: String,
+    /// The taint value, if any.
+    pub value: Option<String>,
+    /// The effect, such as `NoSchedule`.
+    pub effect: &'static str,
+}
+
+impl NodeTaint {
+    fn new(taint: &Taint) -> Self {
+        let (key, value) = (taint.key.clone(), taint.value.clone());
+        Self { key, value, effect: effect(taint.effect) }
+    }
+
+    /// Formats the taint as `key=value:Effect`.
+    pub fn text(&self) -> String {
+        match &self.value {
+            Some(value) => format!("{}={value}:{}", self.key, self.effect),
+            None => format!("{}:{}", self.key, self.effect),
+        }
+    }
+}
+
+/// The resources of each node that has a given pool and system.
+#[derive(Clone, Debug, Default)]
+pub struct NodeShape {
+    /// Every resource that the node advertises.
+    pub capacity: Resources,
+    /// The resources available to pods.
+    pub allocatable: Resources,
+}
+
+/// A storage that the pods of an add-on connect to.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct AddonClaim {
+    /// The name of the pods, such as `kube-prometheus-stack/prometheus`.
+    pub pods: String,
+    /// The hosts on which they can run.
+    pub hosts: Arc<[HostId]>,
+    /// The storage.
+    pub storage: StorageId,
+    /// The part of the storage.
+    pub part: Option<usize>,
+    /// Whether the pods have a volume. If not, they only manage the storage.
+    pub has_volume: bool,
+}
+
+/// The cluster's nodes and the pods placed on them.
+#[derive(Debug, Default)]
+pub struct Nodes {
+    /// The pool of each host.
+    pub pool_of_host: Table<Host, Option<PoolId>>,
+    /// The shape of each host, as an index into `shapes`.
+    pub shape_of_host: Table<Host, Option<Id<NodeShape>>>,
+    pub(crate) shared_claims: Vec<placement::volumes::SharedClaim>,
+    pub(crate) unbound_claims: Vec<placement::claims::Unbound>,
+    /// Whether the pods that do not fit might do so without their local volumes.
+    pub(crate) lacks_only_volumes: bool,
+    /// The changes of patches that `pods` does not have yet, and those that it has.
+    pub(crate) patches: Vec<patched::PatchedShape>,
+    pub(crate) applied_patches: Vec<patched::PatchedShape>,
+    /// Distinct shapes.
+    pub shapes: Table<NodeShape>,
+    /// Labels that the bundle sets, by host.
+    pub labels: Arc<Table<Host, BTreeMap<String, String>>>,
+    /// Taints, by pool.
+    pub taints: Table<Pool, Vec<NodeTaint>>,
+    /// Topology levels, by pool: level and key, widest first.
+    pub levels: Table<Pool, Vec<(Level, String)>>,
+    /// Pods, by workload.
+    pub pods: Table<Workload, Vec<PodShape>>,
+    /// Whether all pods fit at the same time.
+    pub proof: placement::Proof,
+    /// The pods of add-ons and gateways.
+    pub addon_pods: Vec<PodShape>,
+    /// The storage that the pods of add-ons connect to.
+    pub addon_claims: Vec<AddonClaim>,
+    /// The Helm values that the design sets and that can move pods or replicas of data.
+    pub(crate) unread_values: Vec<String>,
+    /// The quotas, and what the queues admit.
+    pub admission: queues::Admission,
+}
+
+impl Nodes {
+    /// Places the workloads and add-ons again, without some hosts.
+    pub(crate) fn after_losing(
+        &self,
+        design: &Design,
+        manifests: &[Manifest],
+        removed: &[HostId],
+    ) -> Self {
+        let mut nodes = Self { addon_pods: self.addon_pods.clone(), ..self.without_pods() };
+        nodes.admission.quotas = self.admission.quotas.clone();
+        removed.iter().for_each(|host| nodes.shape_of_host[*host] = None);
+        for pod in &mut nodes.addon_pods {
+            pod.candidates = pod
+                .candidates
+                .iter()
+                .copied()
+                .filter(|host| nodes.shape_of_host[*host].is_some())
+                .collect();
+            if pod.controller == placement::addons::DAEMON_SET {
+                pod.count = pod.candidates.len();
+            }
+        }
+        nodes.with_pods(design, manifests)
+    }
+
+    /// Derives the nodes from the design and its topology, and places the pods.
+    pub fn derive(design: &Design, topology: &Topology, manifests: &[Manifest]) -> Self {
+        Self::without(design, topology, manifests, &[])
+    }
+
+    /// Like [`Self::derive`], but treats the `removed` hosts as unavailable.
+    pub fn without(
+        design: &Design,
+        topology: &Topology,
+        manifests: &[Manifest],
+        removed: &[HostId],
+    ) -> Self {
+        Self::hosts(design, topology).after_losing(design, manifests, removed)
+    }
+
+    /// Builds the nodes without pods.
+    pub(crate) fn hosts(design: &Design, topology: &Topology) -> Self {
+        let mut nodes = Nodes {
+            pool_of_host: design.pools_of_hosts(),
+            shape_of_host: design.hosts.map(|_| None),
+            taints: design.pools.map(|pool| taints(design, pool)),
+            levels: design.pools.map(|pool| levels::of_pool(design, topology, pool)),
+            ..Nodes::default()
+        };
+        nodes.set_shapes(design);
+        let hosts = design.hosts.ids().into_iter();
+        nodes.labels = Arc::new(hosts.map(|host| nodes.label(design, topology, host)).collect());
+        nodes
+    }
+
+    /// The labels that the bundle sets on a host. Empty if the host is not in a pool.
+    fn label(
+        &self,
+        design: &Design,
+        topology: &Topology,
+        host: HostId,
+    ) -> BTreeMap<String, String> {
+        let Some(pool) = self.pool_of_host[host] else { return BTreeMap::new() };
+        levels::labels(design, topology, &self.levels[pool], pool, host)
+    }
+
+    /// Hosts with the same pool and system share a shape.
+    fn set_shapes(&mut self, design: &Design) {
+        let mut known: BTreeMap<(PoolId, Id<System>), Id<NodeShape>> = BTreeMap::new();
+        for (id, host) in design.hosts.with_ids() {
+            let Some(pool) = self.pool_of_host[id] else { continue };
+            let shape = *known.entry((pool, host.system.id)).or_insert_with(|| {
+                self.shapes.push(resources::shape(design, &design.pools[pool], id))
+            });
+            self.shape_of_host[id] = Some(shape);
+        }
+    }
+
+    /// Places another design's workloads on these nodes. Both designs must have the same hardware
+    /// plan.
+    pub fn with_work(&self, design: &Design, manifests: &[Manifest]) -> Self {
+        self.without_pods().with_pods(design, manifests)
+    }
+
+    /// Copies the nodes without their pods.
+    pub fn without_pods(&self) -> Self {
+        Self {
+            pool_of_host: self.pool_of_host.clone(),
+            shape_of_host: self.shape_of_host.clone(),
+            shared_claims: self.shared_claims.clone(),
+            applied_patches: self.applied_patches.clone(),
+            shapes: self.shapes.clone(),
+            labels: self.labels.clone(),
+            taints: self.taints.clone(),
+            levels: self.levels.clone(),
+            ..Self::default()
+        }
+    }
+
+    fn with_pods(mut self, design: &Design, manifests: &[Manifest]) -> Self {
+        self.add_pods(design, manifests);
+        placement::place(design, manifests, &mut self);
+        self
+    }
+
+    /// Adds the pods of all workloads, without placing them.
+    pub(crate) fn add_pods(&mut self, design: &Design, manifests: &[Manifest]) {
+        self.pods = design.workloads.iter().map(|w| pods::of_workload(design, self, w)).collect();
+        for patch in &self.applied_patches {
+            self.pods[patch.workload][patch.index] = patch.shape.clone();
+        }
+        for manifest in manifests {
+            self.drop_replaced_pods(design, manifest);
+        }
+        manifests
+            .iter()
+            .for_each(|manifest| self.pods[manifest.workload] = pods::of_manifest(manifest));
+        self.add_queues(design, manifests);
+    }
+
+    /// A file passed to `aic check` may contain a new version of a generated object. Its pods then
+    /// replace the workload's pods.
+    fn drop_replaced_pods(&mut self, design: &Design, checked: &Manifest) {
+        if design.workloads[checked.workload].at.path() != crate::k8s::manifests::ASKED {
+            return;
+        }
+
+        for (workload, shapes) in design.workloads.iter().zip(&mut self.pods) {
+            let is_replaced = |shape: &PodShape| {
+                checked.named(&shape.name).any(|object| {
+                    (object.group(), &*object.kind)
+                        == (shape.controller.group(), shape.controller.kind())
+                        && object.home == workload.namespace
+                })
+            };
+            shapes.iter_mut().filter(|shape| is_replaced(shape)).for_each(|shape| shape.count = 0);
+        }
+    }
+
+    /// Whether one more pod of this shape fits on any node while all declared pods run. Only
+    /// devices are counted, not CPU or memory.
+    pub fn has_room(&self, shape: &PodShape) -> bool {
+        self.has_room_beside(shape, 0)
+    }
+
+    /// Like [`Self::has_room`], but wherever further jobs take `taken` GPUs.
+    pub(crate) fn has_room_beside(&self, shape: &PodShape, taken: i128) -> bool {
+        let mut devices = shape.needs();
+        devices.retain(|name, amount| name.contains('/') && *amount > 0);
+        if devices.is_empty() {
+            return true;
+        }
+        let allocated = self.allocated(&devices);
+        let free = |host: HostId, name: &str| {
+            self.amount(host, name) - allocated.get(&(host, name)).copied().unwrap_or(0)
+        };
+        let fits = |host: &HostId| devices.iter().all(|(name, n)| free(*host, name) >= *n);
+        let mut open = shape.candidates.iter().copied().filter(fits);
+        match devices.iter().find(|(name, _)| resources::is_gpu(name)) {
+            // Other jobs block a node once it has one GPU less than the pod needs.
+            Some((name, needed)) => {
+                open.map(|host| free(host, name) - needed + 1).sum::<i128>() > taken
+            }
+            None => open.next().is_some(),
+        }
+    }
+
+    /// The number of each device that the declared pods use on each host.
+    fn allocated<'a>(&self, devices: &'a Resources) -> BTreeMap<(HostId, &'a str), i128> {
+        let mut allocated: BTreeMap<(HostId, &str), i128> = BTreeMap::new();
+        for pods in self.pods.iter().flatten() {
+            for host in &pods.placed {
+                for name in devices.keys() {
+                    *allocated.entry((*host, name.as_str())).or_default() +=
+                        amount(&pods.requests, name);
+                }
+            }
+        }
+        allocated
+    }
+
+    /// The allocatable amount of one resource on a host.
+    fn amount(&self, host: HostId, name: &str) -> i128 {
+        self.allocatable(host).map_or(0, |all| amount(all, name))
+    }
+
+    /// The allocatable resources of a host.
+    pub fn allocatable(&self, host: HostId) -> Option<&Resources> {
+        self.shape_of_host[host].map(|s| &self.shapes[s].allocatable)
+    }
+
+    /// The number of pods with these requests that fit on the hosts if the hosts are empty.
+    pub fn capacity(&self, hosts: &[HostId], needs: &Resources) -> i64 {
+        hosts.iter().filter_map(|host| capacity(self.allocatable(*host)?, needs)).sum::<i128>()
+            as i64
+    }
+
+    /// The number of pods of a shape that fit on its empty candidate hosts. Accounts for fractional
+    /// CPUs and the per-node pod limit.
+    pub fn capacity_for(&self, shape: &PodShape) -> i64 {
+        self.capacity_on(&shape.candidates, shape)
+    }
+
+    /// Like [`Self::capacity_for`], but only on the given hosts.
+    pub fn capacity_on(&self, hosts: &[HostId], shape: &PodShape) -> i64 {
+        let mut needs = shape.needs();
+        needs.insert("pods".into(), 1);
+        let cpu = (amount(&needs, "cpu") * 1000 + shape.thousandths).max(1);
+        let capacities = self.shapes.map(|node| {
+            capacity(&node.allocatable, &needs)
+                .unwrap_or(0)
+                .min(amount(&node.allocatable, "cpu") * 1000 / cpu)
+        });
+        hosts.iter().filter_map(|host| Some(capacities[self.shape_of_host[*host]?])).sum::<i128>()
+            as i64
+    }
+
+    /// The allocatable resources of a pool's first host, which represents all hosts in the pool.
+    pub fn pool_allocatable(&self, pool: &Pool) -> Option<&Resources> {
+        pool.hosts.first().and_then(|h| self.allocatable(*h))
+    }
+}
+
+/// The label key that identifies a node's pool. NodeRestriction prevents kubelets from setting it.
+/// Cloud node groups cannot set restricted labels, so they use an unrestricted key.
+pub fn pool_label(design: &Design, pool: &Pool) -> String {
+    let domain = &design.cluster.label_domain;
+    if pool.nodes.is_some() {
+        format!("{domain}/pool")
+    } else {
+        format!("{domain}.node-restriction.kubernetes.io/pool")
+    }
+}
+
+/// The labels that select exactly the nodes of a pool.
+pub fn selector(design: &Design, pool: &Pool) -> BTreeMap<String, String> {
+    if pool.selector.is_empty() {
+        [(pool_label(design, pool), pool.name.clone())].into()
+    } else {
+        pool.selector.clone()
+    }
+}
+
+/// The extended resource name of a pool's GPUs.
+pub fn gpu_resource(design: &Design, pool: &Pool) -> &'static str {
+    devices::whole_resource(design, pool)
+}
+
+/// Whether node agents select a pool by its `selector`. With older defaults, only pods do.
+pub(crate) fn has_own_selector(design: &Design, pool: &Pool) -> bool {
+    !pool.selector.is_empty() && design.lock.has(Defaults::AGENTS_FOLLOW_SELECTOR)
+}
+
+/// The labels by which node agents select a pool.
+pub(crate) fn agent_selector(design: &Design, pool: &Pool) -> BTreeMap<String, String> {
+    if has_own_selector(design, pool) {
+        return pool.selector.clone();
+    }
+    [(pool_label(design, pool), pool.name.clone())].into()
+}
+
+/// The number of pods with these requests that fit in `free`.
+fn capacity(free: &Resources, needs: &Resources) -> Option<i128> {
+    let needs = needs.iter().filter(|(_, need)| **need > 0);
+    needs.map(|(name, need)| amount(free, name) / need).min()
+}
+
+fn taints(design: &Design, pool: &Pool) -> Vec<NodeTaint> {
+    let extra = pool.taints.iter().map(NodeTaint::new);
+    let is_declared = |taint: &NodeTaint| pool.taints.iter().any(|own| own.key == taint.key);
+    let spot = clouds::spot_taint(design, pool).filter(|taint| !is_declared(taint));
+    role_taint(design, pool).into_iter().chain(extra).chain(spot).collect()
+}
+
+/// The automatic taint for a pool's role.
+fn role_taint(design: &Design, pool: &Pool) -> Option<NodeTaint> {
+    match pool.role {
+        PoolRole::ControlPlane => Some(control_plane_taint(design)),
+        _ => pool.taint.then(|| pool_taint(design, pool)),
+    }
+}
+
+fn effect(effect: TaintEffect) -> &'static str {
+    match effect {
+        TaintEffect::PreferNoSchedule => "PreferNoSchedule",
+        TaintEffect::NoExecute => "NoExecute",
+        TaintEffect::NoSchedule => "NoSchedule",
+    }
+}
+
+fn control_plane_taint(design: &Design) -> NodeTaint {
+    let role = if design.cluster.distribution.is_platform() { "master" } else { "control-plane" };
+    NodeTaint { key: format!("node-role.kubernetes.io/{role}"), value: None, effect: "NoSchedule" }
+}
+
+fn has_gpus(design: &Design, pool: &Pool) -> bool {
+    pool.hosts.iter().any(|host| design.hosts[*host].system.gpu_model().is_some())
+}
+
+/// The taint that reserves a pool's nodes. GPU pools use the GPU resource name as the key.
+fn pool_taint(design: &Design, pool: &Pool) -> NodeTaint {
+    let has_gpus = has_gpus(design, pool);
+    let key = if has_gpus {
+        devices::vendor_resource(design.gpu_vendor(pool)).to_owned()
+    } else {
+        format!("{}/pool", design.cluster.label_domain)
+    };
+    // GKE taints GPU nodes automatically.
+    let by_provider = has_gpus && design.cluster.distribution.brings_gpu_plugin();
+    let value = if by_provider { "present" } else { &pool.name };
+    NodeTaint { key, value: Some(value.to_owned()), effect: "NoSchedule" }
+}

@@ -1,0 +1,280 @@
+//! Pod shapes of workloads.
+
+use std::sync::Arc;
+
+use super::resources::{
+    CHANNELS, CLAIMED_PORTS, EFA_POD_PAGES, Resources, amount, by_claim, efa, has_imex,
+    hugepage_resource, mig_resource, ports, satisfies,
+};
+use super::{Nodes, gpu_resource, sandbox};
+use crate::k8s::manifests::pods::Amounts;
+use crate::k8s::manifests::{Manifest, Object, Pods};
+use crate::language::design::devices::Gpus;
+use crate::language::design::{
+    Controller, Defaults, Design, HostId, Manager, Pool, Scheduler, Workload, WorkloadKind,
+};
+use crate::support::base::compact::{IntoMap as _, map_of};
+
+/// The identical pods of a workload or of one of its roles.
+#[derive(Clone, Debug)]
+pub struct PodShape {
+    /// The controller that creates the pods.
+    pub controller: Controller,
+    /// The name of the controller object.
+    pub name: String,
+    /// The namespace, if a manifest sets it.
+    pub namespace: Option<String>,
+    /// The template name, for pods from a manifest.
+    pub template: Option<String>,
+    /// The total number of pods.
+    pub count: usize,
+    /// The number of pods that must be placed together.
+    pub gang: usize,
+    /// The resource requests of one pod.
+    pub requests: Resources,
+    /// The millicores requested in addition to the whole CPUs in `requests`.
+    pub thousandths: i128,
+    /// The per-pod overhead if the pod runs in a virtual machine.
+    pub overhead: Resources,
+    /// The hosts on which one pod fits.
+    pub candidates: Arc<[HostId]>,
+    /// The host of each pod when all declared workloads run at the same time.
+    pub placed: Vec<HostId>,
+}
+
+impl PodShape {
+    /// The CPU that a pod needs, including overhead.
+    pub(crate) fn millicores(&self) -> i128 {
+        amount(&self.needs(), "cpu") * 1000 + self.thousandths
+    }
+
+    /// `amounts` are in thousandths of their units.
+    pub(crate) fn with_amounts(
+        controller: Controller,
+        name: &str,
+        size: (usize, usize),
+        amounts: Amounts,
+    ) -> Self {
+        let thousandths = amounts.get("cpu").map_or(0, |amount| amount.rem_euclid(1000));
+        Self { thousandths, ..Self::new(controller, name, size, whole_units(amounts)) }
+    }
+
+    /// Creates a shape of `count` pods in gangs of size `gang`.
+    fn new(
+        controller: Controller,
+        name: &str,
+        (count, gang): (usize, usize),
+        requests: Resources,
+    ) -> Self {
+        Self {
+            controller,
+            name: name.to_owned(),
+            namespace: None,
+            template: None,
+            count,
+            gang,
+            requests,
+            thousandths: 0,
+            overhead: Resources::new(),
+            candidates: Arc::default(),
+            placed: Vec::new(),
+        }
+    }
+
+    /// Kueue assigns nodes without counting the devices that pods claim through DRA. This raises
+    /// the CPU request so that a node runs out of CPUs no later than out of those devices.
+    fn cover_claims(&mut self, design: &Design, pool: &Pool, nodes: &Nodes) {
+        let claims = |name: &str| self.requests.contains_key(name) && by_claim(design, pool, name);
+        let claims_gpus = claims(gpu_resource(design, pool));
+        let claimed = self.requests.iter().filter(|(name, _)| *name != CHANNELS && claims(name));
+        let least = claimed.flat_map(|(name, count)| {
+            let all = pool.unlike_hosts().iter().filter_map(|host| nodes.allocatable(*host));
+            all.filter(move |node| amount(node, name) >= *count).map(move |node| {
+                // Without claimed GPUs, each pod claims all ports.
+                let (count, total) =
+                    if claims_gpus { (*count, amount(node, name)) } else { (1, 1) };
+                // One more device than the node has must need more CPUs than it has.
+                count * (amount(node, "cpu") * 1000 / (total + 1) + 1)
+            })
+        });
+        let Some(least) = least
+            .max()
+            .filter(|least| *least > amount(&self.requests, "cpu") * 1000 + self.thousandths)
+        else {
+            return;
+        };
+        // Pinned CPUs need a whole number of cores.
+        let step = match pool.cpu_manager {
+            Manager::Static => {
+                1000 * i128::from(design.hosts[pool.hosts[0]].system.threads_per_core().max(1))
+            }
+            _ => 100,
+        };
+        let least = (least + step - 1) / step * step;
+        self.requests.insert("cpu".into(), least / 1000);
+        self.thousandths = least % 1000;
+    }
+
+    /// The requests plus the overhead of one pod.
+    pub fn needs(&self) -> Resources {
+        let mut out = self.requests.clone();
+        for (name, amount) in &self.overhead {
+            *out.entry(name.clone()).or_default() += amount;
+        }
+        out
+    }
+
+    /// Whether one pod fits in the `free` resources of a host.
+    pub fn fits(&self, free: &Resources) -> bool {
+        let needs = self.needs();
+        let cpus = amount(&needs, "cpu") + i128::from(self.thousandths > 0);
+        cpus <= amount(free, "cpu") && satisfies(free, &needs)
+    }
+}
+
+/// Returns one pod shape per part of a workload.
+pub fn of_workload(design: &Design, nodes: &Nodes, workload: &Workload) -> Vec<PodShape> {
+    let Some(pool) = design.pool_of(workload).map(|p| &design.pools[p]) else { return Vec::new() };
+    let overhead = sandbox::shim(design, pool).map(sandbox::Shim::resources).unwrap_or_default();
+    let shape = |part: &Workload| {
+        let (controller, requests) = (Controller::of(design, part)?, requests(design, pool, part));
+        let shape = PodShape::new(controller, &part.name, count_and_gang(part), requests);
+        let mut shape =
+            PodShape { overhead: overhead.clone(), thousandths: part.cpu_fraction.into(), ..shape };
+        if is_seen_by_kueue(design, workload) {
+            shape.cover_claims(design, pool, nodes);
+        }
+        if workload.picked_port().is_some()
+            && workload.prefill_and_decode().is_some_and(|[_, decode]| decode == part.name)
+        {
+            shape.thousandths += SIDECAR_MILLICORES;
+            *shape.overhead.entry("memory".into()).or_default() += SIDECAR_MEMORY;
+        }
+        Some(shape)
+    };
+    workload.parts().iter().filter_map(|part| shape(part)).collect()
+}
+
+/// Whether Kueue chooses nodes by the CPUs that a workload's pods leave free.
+fn is_seen_by_kueue(design: &Design, workload: &Workload) -> bool {
+    let has_queue = |pool| design.queues.iter().any(|queue| queue.pools.contains(&pool));
+    let shares_pool = || {
+        design.lock.has(Defaults::COVERED_CLAIMS) && design.pool_of(workload).is_some_and(has_queue)
+    };
+    design.cluster.scheduler == Scheduler::Kueue && (workload.queue.is_some() || shares_pool())
+}
+
+/// The CPU request that a user's own pod needs for its claim. See [`PodShape::cover_claims`].
+pub(crate) fn millicores_for_claim(
+    design: &Design,
+    nodes: &Nodes,
+    pool: &Pool,
+    gpus: i64,
+    rdma: bool,
+) -> i128 {
+    let mut requests = map_of([(gpu_resource(design, pool).to_owned(), i128::from(gpus))]);
+    if rdma {
+        add_rdma(&mut requests, design, pool);
+    }
+
+    let mut shape = PodShape::new(Controller::Job, "", (1, 1), requests);
+    if design.cluster.scheduler == Scheduler::Kueue {
+        shape.cover_claims(design, pool, nodes);
+    }
+    shape.millicores()
+}
+
+/// Returns the total pod count and the gang size.
+fn count_and_gang(part: &Workload) -> (usize, usize) {
+    let (count, gang) = match part.kind {
+        WorkloadKind::Batch { completions, parallelism, .. } => {
+            (parallelism.min(completions) * part.replicas.min(1), 1)
+        }
+        _ => (part.nodes * part.replicas, part.nodes),
+    };
+    (count.max(0) as usize, gang.max(1) as usize)
+}
+
+/// Returns one pod shape per template in a user manifest.
+pub fn of_manifest(manifest: &Manifest) -> Vec<PodShape> {
+    let shape = |object: &Object, pods: &Pods| {
+        let amounts = pods.requests();
+        let count = pods.count.max(0) as usize;
+        let gang = if pods.together { count.max(1) } else { 1 };
+        PodShape {
+            namespace: object.namespace.clone(),
+            template: Some(pods.template.clone()),
+            ..PodShape::with_amounts(pods.controller, &object.name, (count, gang), amounts)
+        }
+    };
+    manifest.started().map(|(object, pods)| shape(object, pods)).collect()
+}
+
+/// Rounds thousandths down to whole units and drops zero amounts.
+fn whole_units(amounts: Amounts) -> Resources {
+    let units = amounts.into_iter().map(|(name, amount)| (name, amount.div_euclid(1000)));
+    units.filter(|(_, amount)| *amount > 0).into_map()
+}
+
+fn requests(design: &Design, pool: &Pool, workload: &Workload) -> Resources {
+    let mut out = map_of([
+        ("cpu".to_owned(), i128::from(workload.cpu)),
+        ("memory".to_owned(), workload.memory.whole()),
+        ("ephemeral-storage".to_owned(), workload.ephemeral.whole()),
+    ]);
+    out.extend(hugepages(pool, workload));
+    out.extend(gpus(design, pool, workload));
+    out.extend(channel(pool, workload));
+    if workload.rdma {
+        add_rdma(&mut out, design, pool);
+    }
+    out
+}
+
+fn hugepages(pool: &Pool, workload: &Workload) -> Option<(String, i128)> {
+    let amount = workload.hugepages.whole();
+    (amount > 0).then(|| (hugepage_resource(page_size(pool)), amount))
+}
+
+fn page_size(pool: &Pool) -> i128 {
+    pool.hugepages.first().map_or(1 << 30, |pages| pages.size.whole())
+}
+
+/// The IMEX channel through which GPUs in different pods share memory.
+fn channel(pool: &Pool, workload: &Workload) -> Option<(String, i128)> {
+    let shares = has_imex(pool) && workload.nodes > 1 && workload.gpus > 0;
+    shares.then(|| (CHANNELS.to_owned(), 1))
+}
+
+fn add_rdma(requests: &mut Resources, design: &Design, pool: &Pool) {
+    let Some(host) = pool.hosts.first() else { return };
+    requests.extend(ports(design, pool, *host));
+    // A pod that claims some of a node's GPUs claims one port for each.
+    let gpus = gpu_resource(design, pool);
+    if let Some(count) = requests.get(gpus).copied().filter(|_| by_claim(design, pool, gpus)) {
+        requests.entry(CLAIMED_PORTS.into()).and_modify(|ports| *ports = count.min(*ports));
+    }
+    if efa(pool) {
+        requests.entry(hugepage_resource(2 << 20)).or_insert(EFA_POD_PAGES);
+    }
+}
+
+/// The request for GPUs or MIG instances.
+fn gpus(design: &Design, pool: &Pool, workload: &Workload) -> Option<(String, i128)> {
+    let (profile, count) = match &workload.slice {
+        Some((profile, count)) => (Some(profile.as_str()), *count),
+        None if workload.gpus > 0 => (None, workload.gpus),
+        None => return None,
+    };
+    let name = match Gpus::of(design, pool) {
+        Some(gpus) => gpus.resource(profile),
+        // The request cannot be met, which a rule reports.
+        None => profile.map_or(gpu_resource(design, pool).to_owned(), mig_resource),
+    };
+    Some((name, count.into()))
+}
+
+/// The CPU request of the routing sidecar in a decode pod.
+pub const SIDECAR_MILLICORES: i128 = 500;
+/// The memory request of that sidecar.
+pub const SIDECAR_MEMORY: i128 = 512 << 20;

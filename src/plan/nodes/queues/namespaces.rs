@@ -1,0 +1,89 @@
+//! Finds the namespaces from which workloads are submitted to queues.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::k8s::manifests::{ASKED, Manifest, Object, Pods};
+use crate::language::design::{Design, QueueId, WorkloadId, WorkloadWord};
+use crate::plan::nodes::admission::queue_of;
+use crate::plan::nodes::resources::is_gpu;
+use crate::plan::nodes::{Nodes, PodShape};
+
+#[derive(Clone, Debug, Default)]
+pub struct Namespace {
+    /// The queues that accept workloads from this namespace.
+    pub queues: BTreeSet<QueueId>,
+    /// The queue of pods that name none. `None` if the namespace has pods that run without a queue.
+    pub default: Option<QueueId>,
+    /// The workloads that use GPUs here without a queue.
+    pub unqueued: Vec<WorkloadId>,
+    /// Whether a manifest uses a queue of the scheduler that the design does not declare.
+    pub has_foreign_queue: bool,
+}
+
+pub fn all(design: &Design, manifests: &[Manifest], nodes: &Nodes) -> BTreeMap<String, Namespace> {
+    let mut out: BTreeMap<String, Namespace> = BTreeMap::new();
+    for (id, queue) in design.queues.with_ids() {
+        let namespace = out.entry(queue.namespace.clone()).or_default();
+        namespace.queues.insert(id);
+        namespace.default.get_or_insert(id);
+    }
+    if out.is_empty() {
+        return out;
+    }
+    let mut pods: Vec<(&str, WorkloadId, Option<QueueId>, &PodShape)> = Vec::new();
+    for (id, workload) in
+        design.workloads.with_ids().filter(|(_, w)| w.word() != WorkloadWord::Manifest)
+    {
+        pods.extend(
+            nodes.pods[id].iter().map(|shape| (&*workload.namespace, id, workload.queue, shape)),
+        );
+    }
+    for manifest in manifests {
+        let (id, workload) = (manifest.workload, &design.workloads[manifest.workload]);
+        for ((object, group), shape) in manifest.started().zip(&nodes.pods[id]) {
+            if workload.at.path() == ASKED {
+                continue;
+            }
+
+            let mut queue = queue_of(design, workload, object);
+            if design.scheduler().membership().is_some() {
+                // The bundle adds neither the scheduler nor the queue to a manifest.
+                let is_member = names_scheduler(design, object, group);
+                queue = queue.filter(|_| is_member && object.queue().is_some());
+                if let Some(namespace) = out.get_mut(&*object.home) {
+                    namespace.has_foreign_queue |= is_member && queue.is_none();
+                }
+            }
+            pods.push((&object.home, id, queue.filter(|_| group.controller.is_queued()), shape));
+        }
+    }
+    for (name, _, queue, _) in &pods {
+        queue.inspect(|queue| _ = out.entry((*name).to_owned()).or_default().queues.insert(*queue));
+    }
+    for (name, id, _, shape) in pods.into_iter().filter(|row| row.2.is_none()) {
+        let Some(namespace) = out.get_mut(name) else { continue };
+        namespace.default = None;
+        if shape.requests.keys().any(|name| is_gpu(name)) && namespace.unqueued.last() != Some(&id)
+        {
+            namespace.unqueued.push(id);
+        }
+    }
+    let pickers = design.workloads.iter().filter(|workload| workload.picked_port().is_some());
+    let others: BTreeSet<&str> = pickers
+        .map(|workload| &*workload.namespace)
+        .chain(design.addons.iter().map(|addon| addon.namespace()))
+        .chain([design.cluster.monitoring()])
+        .collect();
+    for (name, namespace) in &mut out {
+        if others.contains(&**name) || design.cluster.has_namespace(name) {
+            namespace.default = None;
+        }
+    }
+    out
+}
+
+/// The controller of a Volcano Job names the scheduler itself.
+fn names_scheduler(design: &Design, object: &Object, pods: &Pods) -> bool {
+    pods.node.str("spec.schedulerName") == design.scheduler().name
+        || object.group() == "batch.volcano.sh"
+}

@@ -1,0 +1,483 @@
+//! Derives the flavors, and each queue's quota for every resource in them.
+//!
+//! Only GPUs and the resources that the design names are limited. Every other quota is all that the
+//! nodes have, so it never refuses a workload that fits the GPU quota and the nodes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Share;
+use crate::language::design::schedulers::Lending;
+use crate::language::design::{
+    Amount, Design, Existing, Pool, PoolId, Queue, QueueId, Scheduler, WorkloadKind,
+};
+use crate::plan::nodes::resources::{gpus_of_pool, is_gpu};
+use crate::plan::nodes::{Nodes, PodShape, Resources, has_own_selector};
+use crate::support::base::Table;
+use crate::support::base::compact::IntoMap as _;
+
+/// The nodes to which a quota applies: one pool, or several that share the quota.
+#[derive(Clone, Debug)]
+pub struct Flavor {
+    pub name: String,
+    pub pools: Vec<PoolId>,
+    /// The allocatable resources of all nodes.
+    pub total: Resources,
+}
+
+/// The quota for one resource. A missing limit allows any amount.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Limit {
+    pub nominal: i128,
+    pub borrow: Option<i128>,
+    pub lend: Option<i128>,
+}
+
+/// A queue's quota in one flavor.
+#[derive(Clone, Debug)]
+pub struct Quota {
+    /// An index into [`Quotas::flavors`].
+    pub flavor: usize,
+    /// The GPU quota as the design states it, or this flavor's part of it.
+    pub share: Share,
+    /// Queues of a cohort lend to each other if this is equal. Only Kueue lends per flavor.
+    pub market: usize,
+    /// The resources that have a smaller limit than the flavor's total, or that can be shared.
+    pub limits: BTreeMap<String, Limit>,
+}
+
+impl Quota {
+    /// A quota for one resource of a cluster without a design.
+    pub fn of(resource: &str, limit: Limit) -> Self {
+        let pool = Table::<Pool, ()>::default().next();
+        let share = Share { pool, gpus: 0, borrow: 0, lend: 0 };
+        Self { flavor: 0, share, market: 0, limits: [(resource.to_owned(), limit)].into() }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Quotas {
+    pub flavors: Vec<Flavor>,
+    /// In the order in which the queue tries them.
+    pub of_queue: Table<Queue, Vec<Quota>>,
+    /// Queues with the same index lend to each other. For Kueue, it is their outermost cohort.
+    pub cohorts: Table<Queue, Option<usize>>,
+    /// What no queue owns, if the scheduler lends it.
+    pub unowned: Resources,
+    /// A resource that counts MIG instances of all profiles, and the resources that it sums.
+    pub instances: Option<(String, BTreeSet<String>)>,
+}
+
+/// Amounts by resource name, in thousandths.
+pub type Charge = BTreeMap<String, i128>;
+
+/// Whether the bundle writes the configuration file of Kueue.
+pub fn configures_kueue(design: &Design) -> bool {
+    let cluster = &design.cluster;
+    cluster.scheduler == Scheduler::Kueue
+        && !cluster.has(Existing::Scheduler)
+        && !cluster.distribution.is_platform()
+}
+
+/// The node label that selects a flavor with several pools.
+pub fn flavor_label(design: &Design, flavor: &Flavor) -> String {
+    format!("{}.node-restriction.kubernetes.io/{}", design.cluster.label_domain, flavor.name)
+}
+
+impl Quotas {
+    /// Needs the pods of `nodes`.
+    pub fn derive(design: &Design, nodes: &Nodes) -> Self {
+        if design.queues.is_empty() {
+            return Self::default();
+        }
+        let totals = design.pools.map(|pool| total(design, nodes, pool));
+        let (shares, spans) = (divide(design), spans(design, nodes, &totals));
+        let roots: BTreeSet<&str> = design.queues.iter().filter_map(Queue::root_cohort).collect();
+        let roots: BTreeMap<&str, usize> = roots.into_iter().zip(0..).into_map();
+        let mut out = Self {
+            cohorts: design.queues.map(|queue| queue.root_cohort().map(|name| roots[name])),
+            instances: instances(design, &totals),
+            ..Self::default()
+        };
+        let mut stated = design.queues.map(|_| Vec::new());
+        for (workload, shapes) in design.workloads.iter().zip(&nodes.pods) {
+            if let (Some(queue), Some(pool)) = (workload.queue, design.pool_of(workload)) {
+                stated.get_mut(queue).into_iter().for_each(|all| all.push((pool, shapes)));
+            }
+        }
+        for (id, queue) in design.queues.with_ids() {
+            let mut quotas: Vec<Quota> = Vec::new();
+            for share in &shares[id] {
+                let is_spanned = spans[id].contains(&share.pool);
+                let pools = if is_spanned { spans[id].clone() } else { vec![share.pool] };
+                let flavor = out.flavor(design, pools, &totals);
+                let (gpus, borrow, lend) = (queue.gpus.unwrap_or(0), queue.borrow, queue.lend);
+                let share =
+                    if is_spanned { Share { gpus, borrow, lend, ..*share } } else { *share };
+                if quotas.iter().all(|quota| quota.flavor != flavor) {
+                    let market =
+                        if design.cluster.scheduler == Scheduler::Kueue { flavor } else { 0 };
+                    let limits = out.gpu_limits(queue, flavor, share);
+                    quotas.push(Quota { flavor, share, market, limits });
+                }
+            }
+            out.add_stated(queue, &stated[id], &mut quotas);
+            out.of_queue.push(quotas);
+        }
+
+        if let Lending::Idle { keeps_unlent, .. } = design.scheduler().lending {
+            out.lend_idle_resources(design, &totals, keeps_unlent);
+        }
+        out
+    }
+
+    /// Joins all queues in one cohort, which also gets the resources that no queue owns.
+    fn lend_idle_resources(
+        &mut self,
+        design: &Design,
+        totals: &Table<Pool, Resources>,
+        keeps_unlent: bool,
+    ) {
+        let pools = BTreeSet::from_iter(self.flavors.iter().flat_map(|flavor| &flavor.pools));
+        for (name, amount) in pools.into_iter().flat_map(|pool| &totals[*pool]) {
+            *self.unowned.entry(name.clone()).or_default() += amount;
+        }
+
+        for (id, queue) in design.queues.with_ids() {
+            self.cohorts[id] = Some(0);
+            for (name, limit) in self.of_queue[id].iter_mut().flat_map(|quota| &mut quota.limits) {
+                let unowned = self.unowned.entry(name.clone()).or_default();
+                *unowned = (*unowned - limit.nominal).max(0);
+
+                if queue.cohort.is_none() {
+                    (limit.borrow, limit.lend) = (Some(0), Some(0));
+                }
+                if !keeps_unlent || !is_gpu(name) {
+                    limit.lend = None;
+                }
+            }
+        }
+    }
+
+    /// Finds or adds the flavor of some pools.
+    fn flavor(
+        &mut self,
+        design: &Design,
+        pools: Vec<PoolId>,
+        totals: &Table<Pool, Resources>,
+    ) -> usize {
+        self.flavors.iter().position(|flavor| flavor.pools == pools).unwrap_or_else(|| {
+            let mut total = Resources::new();
+            for (name, amount) in pools.iter().flat_map(|pool| &totals[*pool]) {
+                *total.entry(name.clone()).or_default() += amount;
+            }
+            self.flavors.push(Flavor { name: flavor_name(design, &pools), pools, total });
+            self.flavors.len() - 1
+        })
+    }
+
+    fn gpu_limits(&self, queue: &Queue, flavor: usize, share: Share) -> BTreeMap<String, Limit> {
+        let mut names: Vec<&String> =
+            self.flavors[flavor].total.keys().filter(|name| is_gpu(name)).collect();
+        if let Some((sum, parts)) = &self.instances
+            && names.iter().any(|name| parts.contains(*name))
+        {
+            names = vec![sum];
+        }
+        let limit = Limit {
+            nominal: share.gpus.into(),
+            borrow: Some(share.borrow.into()),
+            lend: Some(share.lend.min(share.gpus).into()),
+        };
+        names
+            .into_iter()
+            .filter(|_| queue.gpus.is_some())
+            .map(|name| (name.clone(), limit))
+            .into_map()
+    }
+
+    /// Divides each quota of `resources` among the flavors that have the resource.
+    fn add_stated(&self, queue: &Queue, pods: &[(PoolId, &Vec<PodShape>)], quotas: &mut [Quota]) {
+        for (name, amount) in &queue.resources {
+            let amount = match amount {
+                Amount::Count(count) => i128::from(*count),
+                Amount::Bytes(bytes) => bytes.whole(),
+            };
+            let flavors = || quotas.iter().map(|quota| &self.flavors[quota.flavor]);
+            let demand = |flavor: &Flavor| {
+                let shapes = pods.iter().filter(|(pool, _)| flavor.pools.contains(pool));
+                let shapes = shapes.flat_map(|(_, shapes)| *shapes).map(|pod| (pod, pod.count));
+                self.charge(shapes).get(name).map_or(0, |amount| (amount + 999) / 1000)
+            };
+            let room: Vec<i128> =
+                flavors().map(|flavor| flavor.total.get(name).copied().unwrap_or(0)).collect();
+            let parts = split(amount, &[&Vec::from_iter(flavors().map(demand))], &room);
+            for ((quota, nominal), _) in
+                quotas.iter_mut().zip(parts).zip(room).filter(|row| row.1 > 0)
+            {
+                // A queue without GPUs has no field that limits borrowing or lending.
+                let scaled = |part: i64| {
+                    let gpus = i128::from(queue.gpus.filter(|gpus| *gpus > 0)?);
+                    Some(nominal.saturating_mul(part.into()) / gpus)
+                };
+                let lend = scaled(queue.lend).map(|lend| lend.min(nominal));
+                // The quota of a queue that only borrows its GPUs already covers those jobs.
+                let borrow = scaled(queue.borrow).or((queue.borrow > 0).then_some(0));
+                quota.limits.insert(name.clone(), Limit { nominal, borrow, lend });
+            }
+        }
+    }
+
+    /// The flavors whose nodes need a label.
+    pub fn labelled(&self, design: &Design) -> impl Iterator<Item = &Flavor> {
+        let is_kueue = design.cluster.scheduler == Scheduler::Kueue;
+        self.flavors.iter().filter(move |flavor| is_kueue && flavor.pools.len() > 1)
+    }
+
+    /// The queue's quota that applies to a pool.
+    pub fn in_pool(&self, queue: QueueId, pool: PoolId) -> Option<&Quota> {
+        let mut quotas = self.of_queue.get(queue)?.iter();
+        quotas.find(|quota| self.flavors[quota.flavor].pools.contains(&pool))
+    }
+
+    /// The limit of any resource.
+    pub fn limit(&self, quota: &Quota, resource: &str) -> Limit {
+        quota.limits.get(resource).copied().unwrap_or_else(|| Limit {
+            nominal: self.flavors[quota.flavor].total.get(resource).copied().unwrap_or(0),
+            borrow: Some(0),
+            lend: Some(0),
+        })
+    }
+
+    /// The GPUs of a queue that no other queue can use, even while they are idle.
+    pub fn kept_gpus(&self, queue: QueueId) -> i64 {
+        let mut kept = 0;
+        for quota in &self.of_queue[queue] {
+            if let Some((_, limit)) = quota.limits.iter().find(|(name, _)| self.counts_gpus(name)) {
+                kept += limit.lend.map_or(0, |lend| limit.nominal - lend);
+            }
+        }
+        kept as i64
+    }
+
+    pub fn counts_gpus(&self, resource: &str) -> bool {
+        is_gpu(resource) || self.instances.as_ref().is_some_and(|(sum, _)| sum == resource)
+    }
+
+    /// What some numbers of pods count against a quota.
+    pub fn charge<'a>(&self, pods: impl IntoIterator<Item = (&'a PodShape, usize)>) -> Charge {
+        let mut out = Charge::new();
+        let mut add = |name: &str, amount: i128, count: usize| {
+            let sum: &mut i128 = out.entry(name.to_owned()).or_default();
+            *sum = sum.saturating_add(amount.saturating_mul(count as i128));
+        };
+        for (shape, count) in pods {
+            add("cpu", shape.thousandths, count);
+            for (name, amount) in shape.requests.iter().chain(&shape.overhead) {
+                add(name, amount.saturating_mul(1000), count);
+                if let Some((sum, _)) = self.instances.as_ref().filter(|all| all.1.contains(name)) {
+                    add(sum, amount.saturating_mul(1000), count);
+                }
+            }
+        }
+        out
+    }
+}
+
+fn total(design: &Design, nodes: &Nodes, pool: &Pool) -> Resources {
+    let mut counts = BTreeMap::new();
+    let hosts = pool.hosts.iter().filter(|host| design.is_in_service(**host));
+    for shape in hosts.filter_map(|host| nodes.shape_of_host[*host]) {
+        *counts.entry(shape).or_insert(0) += 1;
+    }
+    let mut out = Resources::new();
+    for (shape, count) in counts {
+        for (name, amount) in nodes.shapes[shape].allocatable.iter().filter(|row| row.0 != "pods") {
+            *out.entry(name.clone()).or_default() += amount * count;
+        }
+    }
+    out
+}
+
+/// A pool's name has no dot, so these names are unique. They must also be valid label names.
+fn flavor_name(design: &Design, pools: &[PoolId]) -> String {
+    let mut names: Vec<&str> = pools.iter().map(|pool| &*design.pools[*pool].name).collect();
+    names.sort_unstable();
+    match names.join(".") {
+        name if name.len() <= 63 || names.len() == 1 => name,
+        name => format!("pools.{:016x}", xxhash_rust::xxh3::xxh3_64(name.as_bytes())),
+    }
+}
+
+/// Kueue limits each resource separately, unless its configuration maps several to one.
+fn instances(
+    design: &Design,
+    totals: &Table<Pool, Resources>,
+) -> Option<(String, BTreeSet<String>)> {
+    let pools: BTreeSet<&PoolId> = design.queues.iter().flat_map(|queue| &queue.pools).collect();
+    let profiles = |pool: &PoolId| {
+        let names = totals.get(*pool).into_iter().flat_map(Resources::keys);
+        Vec::from_iter(names.filter(|name| name.contains("/mig-")).cloned())
+    };
+    let parts: BTreeSet<String> = pools.iter().flat_map(|pool| profiles(pool)).collect();
+    (configures_kueue(design) && pools.iter().any(|pool| profiles(pool).len() > 1))
+        .then(|| (format!("{}/gpu-instances", design.cluster.label_domain), parts))
+}
+
+/// The pools that one quota spans, by queue. Empty if each pool has its own quota.
+///
+/// Kueue limits and lends quota per flavor, so the pools become one flavor. That needs a node
+/// label, equal topology levels and GPU resources, and the same pools in the whole cohort.
+fn spans(
+    design: &Design,
+    nodes: &Nodes,
+    totals: &Table<Pool, Resources>,
+) -> Table<Queue, Vec<PoolId>> {
+    let gpu_pools = design.queues.map(|queue| {
+        let has_gpus = |id: &PoolId| design.pools.get(*id).is_some_and(|pool| pool.gpu.is_some());
+        Vec::from_iter(BTreeSet::from_iter(queue.pools.iter().copied().filter(has_gpus)))
+    });
+    if design.cluster.scheduler != Scheduler::Kueue {
+        return gpu_pools;
+    }
+    let gpus = |pool: PoolId| totals[pool].iter().filter(|(name, _)| is_gpu(name));
+    let can_span = |pools: &[PoolId]| {
+        pools.len() > 1
+            && pools.iter().all(|pool| {
+                design.pools[*pool].nodes.is_none()
+                    && !has_own_selector(design, &design.pools[*pool])
+                    && nodes.levels[*pool] == nodes.levels[pools[0]]
+                    && gpus(*pool).map(|row| row.0).eq(gpus(pools[0]).map(|row| row.0))
+            })
+    };
+    let mut cohorts: BTreeMap<Result<&str, QueueId>, Vec<QueueId>> = BTreeMap::new();
+    for (id, queue) in design.queues.with_ids().filter(|(id, _)| !gpu_pools[*id].is_empty()) {
+        cohorts.entry(queue.root_cohort().ok_or(id)).or_default().push(id);
+    }
+    let mut out = design.queues.map(|_| Vec::new());
+    for members in cohorts.into_values() {
+        let pools = &gpu_pools[members[0]];
+        let all: i128 = pools.iter().flat_map(|pool| gpus(*pool)).map(|row| row.1).sum();
+        let is_alike =
+            |id: &QueueId| gpu_pools[*id] == *pools && design.queues[*id].quotas.is_empty();
+        // A quota of all GPUs divides exactly.
+        let is_partial = |id: &QueueId| i128::from(design.queues[*id].gpus.unwrap_or(0)) < all;
+        if can_span(pools) && members.iter().all(is_alike) && members.iter().any(is_partial) {
+            members.into_iter().for_each(|id| out[id] = pools.clone());
+        }
+    }
+    out
+}
+
+/// Each queue's share of each of its pools. A quota for several pools first covers the queue's
+/// declared workloads, and then fills the pools in order, as far as other queues leave room.
+pub fn divide(design: &Design) -> Table<Queue, Vec<Share>> {
+    let mut out = design.queues.map(|queue| stated_shares(design, queue));
+    let is_open = |queue: &Queue| queue.pools.len() > 1 && queue.quotas.is_empty();
+    if !design.queues.iter().any(is_open) {
+        return out;
+    }
+    let mut free = design.pools.map(|pool| i128::from(gpus_of_pool(design, pool)));
+    let sizes = free.clone();
+    out.iter().flatten().for_each(|share| free[share.pool] -= i128::from(share.gpus));
+    let demands = demands(design);
+    let open = || design.queues.with_ids().filter(|(_, queue)| is_open(queue));
+    let demand = |id: QueueId, shares: &[Share]| {
+        let of = |share: &Share| demands.get(&(id, share.pool)).copied().unwrap_or_default();
+        [0, 1].map(|kind| Vec::from_iter(shares.iter().map(|share| of(share)[kind])))
+    };
+    for (id, queue) in open() {
+        let [largest, sum] = demand(id, &out[id]);
+        let room = Vec::from_iter(out[id].iter().map(|share| free[share.pool].max(0)));
+        let parts = split(queue.gpus.unwrap_or(0).into(), &[&largest, &sum], &room);
+        let mut lend = queue.lend;
+        for (share, gpus) in out[id].iter_mut().zip(parts) {
+            (share.gpus, share.lend) = (gpus as i64, lend.min(gpus as i64));
+            lend -= share.lend;
+            free[share.pool] -= gpus;
+        }
+    }
+    let mut lent: BTreeMap<(Option<&str>, PoolId), i128> = BTreeMap::new();
+    for (queue, shares) in design.queues.iter().zip(&out) {
+        for share in shares {
+            *lent.entry((queue.root_cohort(), share.pool)).or_default() += i128::from(share.lend);
+        }
+    }
+    for (id, queue) in open().filter(|(_, queue)| queue.borrow > 0) {
+        let shares = &mut out[id];
+        let [largest, sum] = demand(id, shares).map(|all| {
+            Vec::from_iter(all.iter().zip(&*shares).map(|(gpus, own)| gpus - i128::from(own.gpus)))
+        });
+        let others =
+            |share: &Share| lent[&(queue.root_cohort(), share.pool)] - i128::from(share.lend);
+        let room = Vec::from_iter(shares.iter().map(|share| others(share).min(sizes[share.pool])));
+        let parts = split(queue.borrow.into(), &[&largest, &sum], &room);
+        shares.iter_mut().zip(parts).for_each(|(share, gpus)| share.borrow = gpus as i64);
+    }
+    out
+}
+
+/// The shares that the design states. The others are zero.
+fn stated_shares(design: &Design, queue: &Queue) -> Vec<Share> {
+    let share = |pool: PoolId| match queue.quotas.iter().find(|quota| quota.pool == pool) {
+        Some(quota) => Share {
+            pool,
+            gpus: quota.gpus,
+            borrow: quota.borrow,
+            lend: quota.lend.unwrap_or(quota.gpus),
+        },
+        None if queue.pools.len() == 1 => {
+            Share { pool, gpus: queue.gpus.unwrap_or(0), borrow: queue.borrow, lend: queue.lend }
+        }
+        None => Share { pool, gpus: 0, borrow: 0, lend: 0 },
+    };
+    queue
+        .pools
+        .iter()
+        .filter(|pool| design.pools.get(**pool).is_some())
+        .map(|pool| share(*pool))
+        .collect()
+}
+
+/// The GPUs of the largest gang and of all workloads, by queue and pool.
+fn demands(design: &Design) -> BTreeMap<(QueueId, PoolId), [i128; 2]> {
+    let mut out: BTreeMap<_, [i128; 2]> = BTreeMap::new();
+    for workload in design.workloads.iter().filter(|workload| workload.sound) {
+        let Some(key) = workload.queue.zip(design.pool_of(workload)) else { continue };
+        for part in workload.parts() {
+            let (pods, gangs) = match part.kind {
+                WorkloadKind::Batch { completions, parallelism, .. } => {
+                    (parallelism.min(completions), 1)
+                }
+                _ => (part.nodes, part.replicas),
+            };
+            let gpus = i128::from(part.slice.as_ref().map_or(part.gpus, |slice| slice.1))
+                * i128::from(pods);
+            let [largest, sum] = out.entry(key).or_default();
+            *largest = gpus.max(*largest);
+            *sum = sum.saturating_add(gpus.saturating_mul(gangs.into()));
+        }
+    }
+    out
+}
+
+/// Splits `amount` into parts of at most `room`. Meets each list of `demands` in turn, and then
+/// fills the parts in order. The last part with room gets what exceeds all room.
+fn split(mut amount: i128, demands: &[&[i128]], room: &[i128]) -> Vec<i128> {
+    let mut parts = vec![0; room.len()];
+    for wanted in demands.iter().copied().chain([room]) {
+        for ((part, wanted), room) in parts.iter_mut().zip(wanted).zip(room) {
+            let more = (*wanted.min(room) - *part).clamp(0, amount.max(0));
+            *part += more;
+            amount -= more;
+        }
+    }
+    let last = room.iter().rposition(|room| *room > 0).unwrap_or(0);
+    parts.get_mut(last).into_iter().for_each(|part| *part += amount);
+    parts
+}
+
+/// The priority that Kueue gives to a workload without a priority label.
+pub fn default_priority(design: &Design) -> i64 {
+    let lowest = design.queues.iter().map(|queue| queue.priority).min();
+    lowest.filter(|_| configures_kueue(design)).unwrap_or(0)
+}

@@ -1,0 +1,37 @@
+//! The RuntimeClass of a pool, which also schedules pods onto that pool.
+
+use super::sandbox;
+use crate::language::design::{Allocation, Capability, Design, GpuVendor, Pool, Runtime};
+
+/// Returns the name and handler of a pool's RuntimeClass.
+pub fn class(design: &Design, pool: &Pool) -> Option<(String, String)> {
+    if design.cluster.distribution.brings_gpu_plugin() {
+        return None; // This distribution has no separate GPU runtime handler.
+    }
+    let (prefix, handler) = match pool.runtime {
+        // This is the handler name of the Talos extension. Source:
+        // github.com/siderolabs/extensions, container-runtime/kata-containers.
+        Runtime::Kata if design.cluster.distribution.has(Capability::Kata) => {
+            ("kata", "kata".into())
+        }
+        Runtime::Kata | Runtime::Confidential => {
+            (pool.runtime.as_str(), format!("kata-{}", sandbox::shim(design, pool)?.name))
+        }
+        Runtime::Gvisor => ("gvisor", "runsc".into()),
+        Runtime::Default => match plugin(design, pool)? {
+            // The GPU Operator owns the RuntimeClass named `nvidia`.
+            GpuVendor::Nvidia => ("nvidia", "nvidia".into()),
+            GpuVendor::Intel => ("habana", "habana".into()),
+            // The AMD device plugin needs no runtime hook.
+            GpuVendor::Amd => return None,
+        },
+    };
+    Some((format!("{prefix}-{}", pool.name), handler))
+}
+
+/// The vendor whose device plugin allocates the pool's GPUs. `None` for DRA, which needs no runtime
+/// hook.
+fn plugin(design: &Design, pool: &Pool) -> Option<GpuVendor> {
+    let gpu = pool.gpu.as_ref()?;
+    (gpu.allocation == Allocation::DevicePlugin).then(|| design.gpu_vendor(pool))
+}

@@ -1,0 +1,76 @@
+//! The Prometheus endpoint and queries for autoscaling metrics.
+
+use crate::language::design::{Cluster, Design, Existing, Metric, ServedPort, Workload};
+
+/// The URL of the cluster's Prometheus server.
+pub fn prometheus(cluster: &Cluster) -> String {
+    let service = if cluster.has(Existing::Prometheus) {
+        "prometheus-operated"
+    } else {
+        "kube-prometheus-stack-prometheus"
+    };
+    cluster
+        .names
+        .prometheus
+        .clone()
+        .unwrap_or_else(|| format!("http://{service}.{}.svc:9090", cluster.monitoring()))
+}
+/// The metrics port of a model server if the design declares no port. This is the vLLM default.
+pub const SERVER_PORT: i64 = 8000;
+
+/// Whether an autoscaler reads a metric of the server itself, and not of the GPU exporter.
+pub(crate) fn is_scraped(workload: &Workload) -> bool {
+    workload.autoscale().iter().any(|scale| scale.metric != Metric::GpuUtilisation)
+}
+
+/// The port that serves `/metrics`: the one named `metrics`, or else the first.
+pub(crate) fn scraped_port(part: &Workload) -> Option<&ServedPort> {
+    part.ports().iter().find(|port| port.name == "metrics").or(part.ports().first())
+}
+
+/// The series names of a metric in vLLM, SGLang, Text Generation Inference and Triton. Source: the
+/// "Metrics" page in each server's documentation.
+fn series(metric: Metric) -> &'static str {
+    match metric {
+        Metric::QueueDepth => {
+            "vllm:num_requests_waiting|sglang:num_queue_reqs|tgi_queue_size|\
+            nv_inference_pending_request_count"
+        }
+        Metric::Requests => {
+            "vllm:num_requests_running|sglang:num_running_reqs|tgi_batch_current_size"
+        }
+        Metric::GpuUtilisation => "DCGM_FI_DEV_GPU_UTIL",
+    }
+}
+
+/// The PromQL query whose result the autoscaler compares with the target.
+pub fn query(design: &Design, workload: &Workload, metric: Metric) -> String {
+    let series = series(metric);
+    match metric {
+        Metric::QueueDepth | Metric::Requests => {
+            format!("sum({{__name__=~\"{series}\", {}}})", pods(design, workload, ""))
+        }
+        // The plain `namespace` and `pod` labels identify the exporter, not the workload.
+        Metric::GpuUtilisation => {
+            format!("avg({series}{{{}}})", pods(design, workload, "exported_"))
+        }
+    }
+}
+
+/// The label matchers for the pods of `chat`, without those of `chat-large`.
+fn pods(design: &Design, Workload { namespace, name, .. }: &Workload, label: &str) -> String {
+    let mut text = format!("{label}namespace=\"{namespace}\", {label}pod=~\"{name}-.*\"");
+
+    let neighbors = design.workloads.iter().filter(|own| own.namespace == *namespace);
+    for other in
+        neighbors.flat_map(Workload::parts).filter(|own| own.name.starts_with(&format!("{name}-")))
+    {
+        text += &format!(", {label}pod!~\"{}-.*\"", other.name);
+    }
+    text
+}
+
+/// The external metric name in Prometheus Adapter.
+pub fn external_name(workload: &Workload, metric: Metric) -> String {
+    format!("{}_{}_{}", workload.namespace, workload.name, metric.as_str()).replace('-', "_")
+}

@@ -1,0 +1,143 @@
+//! Network settings for collective libraries: NCCL on NVIDIA GPUs, RCCL (with the same variable
+//! names) on AMD GPUs, and HCCL on Gaudi. Generated pods use these settings, and rules compare user
+//! settings with them.
+
+use crate::language::design::devices::identity::PortIdentity;
+use crate::language::design::devices::layouts::Layout;
+use crate::language::design::{
+    Design, Fabric, FabricId, FabricWord, GpuVendor, Pool, Rdma, ShapeWord,
+};
+use crate::plan::nodes::resources::RailPort;
+
+/// An environment variable and its value.
+pub type Variable = (&'static str, String);
+
+/// The environment variables for a pod that uses these RDMA ports.
+pub fn environment(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<Variable> {
+    match design.gpu_vendor(pool) {
+        GpuVendor::Nvidia | GpuVendor::Amd => nccl(design, pool, ports),
+        GpuVendor::Intel => {
+            vec![("HCCL_SOCKET_IFNAME", "eth0".into()), ("GLOO_SOCKET_IFNAME", "eth0".into())]
+        }
+    }
+}
+
+/// The RDMA fabrics of a pool.
+fn fabrics<'a>(design: &'a Design, pool: &'a Pool) -> impl Iterator<Item = &'a Fabric> {
+    pool.rdma.iter().flat_map(|r| &r.fabrics).map(|f| &design.fabrics[*f])
+}
+
+/// Whether any RDMA fabric of the pool uses in-network reduction (SHARP).
+pub fn reduces(design: &Design, pool: &Pool) -> bool {
+    fabrics(design, pool).any(Fabric::reduces)
+}
+
+/// Whether the pool uses a rail-only fabric, in which traffic cannot cross rails.
+pub fn rail_only(design: &Design, pool: &Pool) -> bool {
+    fabrics(design, pool).any(|f| f.topology.word() == ShapeWord::RailOnly)
+}
+
+/// The host's RDMA device names for the rails. Empty unless pods share the host's devices and the
+/// system declares their names.
+pub fn devices(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<String> {
+    let shared = pool.rdma.as_ref().is_some_and(|r| matches!(r.mode, Rdma::Shared { .. }));
+    if !shared {
+        return Vec::new();
+    }
+
+    let name = |rail: &RailPort| {
+        let fabric = &design.fabrics[rail.fabric];
+        PortIdentity::of(design, fabric, rail.port, rail.plane.unwrap_or(0)).rdma_device
+    };
+    ports.iter().map(name).collect::<Option<_>>().unwrap_or_default()
+}
+
+/// Like [`devices`], but empty unless all hosts of the pool have the same names.
+pub(crate) fn common_devices(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<String> {
+    let names = |layout: &Layout| {
+        Vec::from_iter(layout.rails.iter().map(|rail| rail.identity.rdma_device.clone()))
+    };
+    let are_alike =
+        design.layouts.of(pool).windows(2).all(|pair| names(&pair[0]) == names(&pair[1]));
+    if are_alike { devices(design, pool, ports) } else { Vec::new() }
+}
+
+/// The P_Key index of the pods' partition on a port that belongs to all partitions. It follows the
+/// default partition. If UFM assigns a partition to each pod's port, that partition comes first,
+/// which is NCCL's default.
+fn pkey_index(design: &Design, pool: &Pool) -> Option<usize> {
+    let rdma = pool.rdma.as_ref()?;
+    let shared = |fabric: &FabricId| {
+        !design.partitions(*fabric).is_empty() && !rdma.mode.partitioned(&design.fabrics[*fabric])
+    };
+    rdma.fabrics.iter().any(shared).then_some(1)
+}
+
+fn nccl(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<Variable> {
+    match pool.rdma.as_ref().map(|rdma| rdma.mode) {
+        // The image's aws-ofi-nccl plugin selects the transport automatically.
+        Some(Rdma::Efa) => [("FI_PROVIDER", "efa".into())].into_iter().chain(sockets()).collect(),
+        Some(Rdma::Gke) => gib().chain(sockets()).collect(),
+        _ => verbs_env(design, pool, ports),
+    }
+}
+
+/// Settings that let a job's processes bootstrap over the pod network.
+fn sockets() -> [Variable; 3] {
+    [
+        ("NCCL_SOCKET_IFNAME", "=eth0".to_owned()),
+        ("GLOO_SOCKET_IFNAME", "eth0".into()),
+        ("NCCL_DEBUG", "WARN".into()),
+    ]
+}
+
+/// Settings for Google's gIB plugin, from its release notes.
+fn gib() -> impl Iterator<Item = Variable> {
+    let variables = [
+        ("LD_LIBRARY_PATH", "/usr/local/gib/lib64:/usr/local/nvidia/lib64"),
+        ("NCCL_NET", "gIB"),
+        ("NCCL_CROSS_NIC", "0"),
+        ("NCCL_NET_GDR_LEVEL", "PIX"),
+        ("NCCL_P2P_NET_CHUNKSIZE", "131072"),
+        ("NCCL_NVLS_CHUNKSIZE", "524288"),
+        ("NCCL_IB_ADAPTIVE_ROUTING", "1"),
+        ("NCCL_IB_QPS_PER_CONNECTION", "4"),
+        ("NCCL_IB_TC", "52"),
+        ("NCCL_IB_FIFO_TC", "84"),
+    ];
+    variables.into_iter().map(|(name, value)| (name, value.to_owned()))
+}
+
+/// Settings for NCCL's built-in InfiniBand and RoCE transport.
+fn verbs_env(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<Variable> {
+    let net = if reduces(design, pool) { ("NCCL_COLLNET_ENABLE", "1") } else { ("NCCL_NET", "IB") };
+    // Planes do not connect to each other either.
+    let has_planes = fabrics(design, pool).any(|fabric| fabric.device_planes() > 1);
+    let cross = if rail_only(design, pool) || has_planes { "0" } else { "2" };
+    let mut env: Vec<Variable> = vec![(net.0, net.1.into()), ("NCCL_CROSS_NIC", cross.into())];
+    env.extend(pkey_index(design, pool).map(|index| ("NCCL_IB_PKEY", index.to_string())));
+    let devices = common_devices(design, pool, ports);
+    if !devices.is_empty() {
+        env.push(("NCCL_IB_HCA", format!("={}", devices.join(","))));
+    }
+    env.extend(sockets());
+    if fabrics(design, pool).any(|fabric| fabric.word() == FabricWord::Roce) {
+        env.extend(roce(design, pool));
+    }
+    env
+}
+
+/// Selects RoCE v2, the address family of the rails, and the traffic class that the switches
+/// expect.
+fn roce(design: &Design, pool: &Pool) -> impl Iterator<Item = Variable> {
+    let mark = fabrics(design, pool).find_map(Fabric::congestion);
+    let rails = design.layouts.of(pool).iter().flat_map(|layout| &layout.rails);
+    let networks = Vec::from_iter(rails.filter_map(|rail| rail.network));
+    let is_ipv6 = !networks.is_empty()
+        && networks.iter().all(|id| design.networks[*id].cidr.addr().is_ipv6());
+    let family = if is_ipv6 { "AF_INET6" } else { "AF_INET" };
+
+    let variables =
+        [("NCCL_IB_ROCE_VERSION_NUM", "2".into()), ("NCCL_IB_ADDR_FAMILY", family.into())];
+    variables.into_iter().chain(mark.map(|mark| ("NCCL_IB_TC", mark.traffic_class().to_string())))
+}

@@ -1,0 +1,156 @@
+//! Lists what the failure analysis cannot check, because the design does not describe it.
+
+use std::collections::BTreeSet;
+
+use super::Dependencies;
+use crate::language::design::{Balancer, Existing, FabricId, Gateway, Storage, Vip};
+use crate::plan::topology::graph::Graph;
+
+/// What the nodes use to reach each other and their storage.
+#[derive(Default)]
+struct Paths {
+    fabrics: BTreeSet<FabricId>,
+    has_router: bool,
+    has_node_without_network: bool,
+}
+
+impl Dependencies<'_> {
+    /// The equipment that the cluster depends on, but that the design does not describe.
+    pub fn unchecked(&self) -> Vec<String> {
+        [self.unchecked_network(), self.external_storage(), self.unchecked_services()].concat()
+    }
+
+    /// Like [`Self::unchecked`], for the loss of one of the design's own hosts or racks.
+    pub(crate) fn unchecked_inside(&self) -> Vec<String> {
+        [self.unchecked_network(), self.unchecked_services()].concat()
+    }
+
+    pub(crate) fn external_storage(&self) -> Vec<String> {
+        let external =
+            self.servers.iter().filter(|own| own.hosts.is_empty() && !own.storage.is_of_one_host());
+        external.map(|server| format!("the servers of storage `{}`", server.storage.name)).collect()
+    }
+
+    fn unchecked_services(&self) -> Vec<String> {
+        let design = self.graph.design;
+        let mut out = self.unchecked_settings();
+        out.extend(self.unchecked_control_plane().map(str::to_owned));
+
+        for gateway in design.gateways.iter().filter(|gateway| !self.knows_path_to(gateway)) {
+            out.push(format!("the path from your site to gateway `{}`", gateway.name));
+        }
+        if !design.rack_switches.is_empty() {
+            out.push("the switches that racks declare".into());
+        }
+        out
+    }
+
+    fn paths_of_nodes(&self) -> Paths {
+        let mut paths = Paths::default();
+        let mut networks = BTreeSet::new();
+        for &host in self.graph.design.pools.iter().flat_map(|pool| &pool.hosts) {
+            if let Some(via) = self.graph.node_attachment(host) {
+                paths.fabrics.insert(via.fabric);
+                networks.insert((via.fabric, via.network));
+            } else {
+                paths.has_node_without_network = true;
+            }
+
+            for server in &self.servers {
+                let Ok(way) = self.graph.approach(host, server) else { continue };
+                paths.has_router |= way.is_routed;
+                paths.fabrics.extend(way.via.map(|via| via.fabric));
+            }
+        }
+
+        paths.has_router |= networks.len() > 1;
+        paths
+    }
+
+    /// The fabrics of RDMA, of secondary interfaces and of Ceph's replication.
+    fn other_fabrics(&self) -> BTreeSet<FabricId> {
+        let design = self.graph.design;
+        let mut fabrics =
+            BTreeSet::from_iter(self.claims.users.iter().filter_map(|user| user.fabric));
+        for rdma in design.pools.iter().flat_map(|pool| &pool.rdma) {
+            fabrics.extend(&rdma.fabrics);
+        }
+        for ceph in design.storages.iter().filter_map(Storage::ceph) {
+            fabrics.insert(design.networks[ceph.cluster_network].fabric);
+        }
+        fabrics
+    }
+
+    fn unchecked_network(&self) -> Vec<String> {
+        let Graph { design, topology, .. } = self.graph;
+        let paths = self.paths_of_nodes();
+
+        let mut out = Vec::new();
+        for &id in paths.fabrics.union(&self.other_fabrics()) {
+            if topology.fabrics[id].links.is_empty() {
+                out.push(format!("the switches of fabric `{}`", design.fabrics[id].name));
+            }
+        }
+        if paths.has_node_without_network && design.hosts.len() > 1 {
+            out.push("the network between the nodes".into());
+        }
+        if paths.has_router {
+            out.push("the routers".into());
+        }
+        out
+    }
+
+    fn knows_path_to(&self, gateway: &Gateway) -> bool {
+        let Some(network) = gateway.network else { return false };
+        let fabric = self.graph.design.networks[network].fabric;
+        let is_external = matches!(gateway.balancer, Balancer::Cloud | Balancer::Site)
+            || gateway.controller.is_sites();
+        !is_external && !self.graph.mesh(fabric).exits.is_empty()
+    }
+
+    /// What user manifests, patches and Helm values can change without the graph's knowledge.
+    fn unchecked_settings(&self) -> Vec<String> {
+        let design = self.graph.design;
+        let mut out = Vec::new();
+        for user in self.claims.users.iter().filter(|user| user.has_other_volume) {
+            out.push(format!("the volumes of {} outside the design", user.subject()));
+        }
+        for patch in &design.patches {
+            out.push(format!("the effects of patch `{}`", patch.name));
+        }
+
+        for addon in &design.addons {
+            // Only built-in add-ons have a pinned chart.
+            if addon.enabled && addon.pinned().is_none() && addon.requests.is_empty() {
+                out.push(format!("the pods of add-on `{}`", addon.name));
+            }
+        }
+        for path in &self.nodes.unread_values {
+            out.push(format!("the Helm value {path}"));
+        }
+        out
+    }
+
+    fn unchecked_control_plane(&self) -> Option<&'static str> {
+        let design = self.graph.design;
+        let Some(plane) = design.control_plane.as_ref().filter(|plane| !plane.managed) else {
+            return Some("the control plane");
+        };
+
+        let is_name = plane.api_name().is_some();
+        let is_external =
+            plane.vip == Vip::External || is_name || design.cluster.has(Existing::Kubernetes);
+        (plane.hosts.len() > 1 && self.endpoint.is_none() && is_external)
+            .then_some("the load balancer of the API servers")
+    }
+
+    /// What the design leaves open about the location and the power of its own devices.
+    pub fn unplaced(&self) -> Option<&'static str> {
+        let Graph { design, topology, .. } = self.graph;
+        let lacks_rack =
+            design.hosts.iter().any(|host| host.rack.is_none() && host.machine.is_none())
+                || topology.switches.iter().any(|switch| switch.rack.is_none());
+        (lacks_rack && !design.cluster.distribution.is_cloud())
+            .then_some("the power and location of devices without a rack")
+    }
+}

@@ -1,0 +1,266 @@
+//! Estimates the speed of a model server under a constant number of requests.
+//!
+//! Each step reads the weights and the KV cache, and computes one token per request together with
+//! that token's share of the prompt. The three constants are fitted to tests/data/serving-runs.csv.
+
+use serde::Serialize;
+
+use super::ranks::{Job, Medium, Ranks};
+use super::training::seconds;
+use crate::language::design::devices::Gpus;
+use crate::language::design::model_fit::Serving;
+use crate::language::design::{DataType, Design, Gpu, Load, Pool, Workload, gpu_choice};
+use crate::plan::topology::Topology;
+use crate::support::base::names::{count_of, grouped};
+use crate::support::base::quantity::to_f64;
+
+const BANDWIDTH_SHARE: f64 = 0.9;
+const COMPUTE_SHARE: f64 = 0.6;
+const SECONDS_PER_LAYER: f64 = 80e-6;
+
+/// The range allows a throughput that is this much higher or lower.
+const UNCERTAINTY: f64 = 0.5;
+
+pub(crate) const OVER_PCIE: &str = "no measurement covers tensor parallelism over PCIe";
+const SEVERAL_STAGES: &str = "no measurement covers several hosts, stages or roles per replica";
+
+/// An estimate, or the reason why the server is not checked.
+pub(crate) type Speed = Result<Estimate, String>;
+
+#[derive(Serialize)]
+pub(crate) struct Estimate {
+    pub time_per_token_s: f64,
+    pub range_s: [f64; 2],
+    pub tokens_per_second: i64,
+    pub assumptions: Vec<String>,
+}
+
+/// Equal replicas of a server.
+pub(crate) struct Servers<'a> {
+    pub serving: Serving<'a>,
+    pub gpu: &'a Gpu,
+    pub replicas: i64,
+    /// The engine's limit of running requests, if the command sets one.
+    pub most_running: Option<f64>,
+}
+
+impl Servers<'_> {
+    pub fn speed(&self, load: Load) -> Speed {
+        self.check(load)?;
+
+        // The fullest replica decides.
+        let requests = (load.requests as f64 / self.replicas as f64).ceil();
+        let context = load.input + load.output / 2;
+        let cache = Serving { context, in_flight: [0; 2], ..self.serving }.kv_cache();
+        let [least, most] = self.serving.kv_memory();
+        if most < cache {
+            return Err("the model and one request do not fit in GPU memory".into());
+        }
+
+        let limit = ((least + most) / 2.0 / cache).min(self.most_running.unwrap_or(requests));
+        let running = requests.min(limit).max(1.0);
+        let step = self.read_time(running, cache)?
+            + running * self.compute_time(load)?
+            + self.serving.model.layers as f64 * SECONDS_PER_LAYER;
+
+        let time = step * requests / running;
+        Ok(Estimate {
+            time_per_token_s: time,
+            range_s: [1.0 + UNCERTAINTY, 1.0 - UNCERTAINTY].map(|factor| time / factor),
+            tokens_per_second: (load.requests as f64 / time) as i64,
+            assumptions: self.assumptions(load, requests, running),
+        })
+    }
+
+    fn check(&self, load: Load) -> Result<(), String> {
+        let Serving { model, pipeline, expert_ranks, context, .. } = self.serving;
+        if let Some(reason) =
+            model.doubt().or(model.missing_field().map(|name| format!("the model has no `{name}`")))
+        {
+            return Err(reason);
+        }
+
+        let obstacles = [
+            (self.replicas < 1, "it has no replica"),
+            (pipeline > 1 || expert_ranks > 1, SEVERAL_STAGES),
+            (load.input + load.output > context, "a request is longer than the context"),
+            (model.layers_without_cache > 0, "no measurement covers recurrent layers"),
+        ];
+        obstacles
+            .into_iter()
+            .find(|(applies, _)| *applies)
+            .map_or(Ok(()), |(_, reason)| Err(reason.into()))
+    }
+
+    fn active_parameters(&self) -> f64 {
+        self.serving.model.active.unwrap_or(self.serving.model.parameters) as f64
+    }
+
+    /// The seconds in which a step reads GPU memory. A small batch does not reach every expert.
+    fn read_time(&self, running: f64, cache: f64) -> Result<f64, String> {
+        let bandwidth = self.gpu.memory_bandwidth.ok_or("its GPU sets no `memory_bandwidth`")?;
+        let inactive =
+            (1.0 - self.active_parameters() / self.serving.model.parameters as f64).max(0.0);
+
+        let bytes = self.serving.weights() * (1.0 - inactive.powf(running)) + running * cache;
+        Ok(bytes / (to_f64(bandwidth.value) * BANDWIDTH_SHARE))
+    }
+
+    /// The seconds of computation and all-reduce per output token.
+    fn compute_time(&self, load: Load) -> Result<f64, String> {
+        let (model, tensor) = (self.serving.model, self.serving.tensor as f64);
+        let tokens = (load.input + load.output) as f64;
+
+        let sliding = model.window.map_or(0, |_| model.window_layers.unwrap_or(model.layers));
+        let window = (tokens / 2.0).min(model.window.unwrap_or(0) as f64);
+        let attended = (model.layers - sliding) as f64 * tokens / 2.0 + sliding as f64 * window;
+        let operations = 2.0 * self.active_parameters()
+            + 4.0 * model.heads as f64 * model.head_size as f64 * attended;
+
+        let mut time =
+            operations / (tensor * self.flops().ok_or("its GPU sets no `flops.bf16`")?);
+        if tensor > 1.0 {
+            let bytes = 8.0 * model.layers as f64 * model.hidden as f64 * (tensor - 1.0) / tensor;
+            time += bytes / self.link_rate().ok_or(OVER_PCIE)?;
+        }
+        Ok(time * tokens / load.output as f64 / COMPUTE_SHARE)
+    }
+
+    fn flops(&self) -> Option<f64> {
+        let rates = self.gpu.flops.as_ref()?;
+        let native = match self.serving.dtype {
+            DataType::Fp8 => rates.fp8,
+            DataType::Nvfp4 => rates.fp4,
+            _ => None,
+        };
+        Some(to_f64(native.or(rates.bf16)?.value))
+    }
+
+    fn link_rate(&self) -> Option<f64> {
+        let nvlink = self.gpu.nvlink.as_ref().map(|own| (own.links, own.rate));
+        let (links, rate) =
+            nvlink.or(self.gpu.xgmi.as_ref().and_then(|own| own.links.zip(own.rate)))?;
+        Some(links as f64 * to_f64(rate.value))
+    }
+
+    fn assumptions(
+        &self,
+        Load { input, output, .. }: Load,
+        requests: f64,
+        running: f64,
+    ) -> Vec<String> {
+        let mut all = vec![
+            format!(
+                "assumes {} per replica at all times, with {input} input and {output} output \
+                tokens",
+                count_of(requests as usize, "request")
+            ),
+            format!(
+                "assumes {} weights, no prefix cache and no speculative decoding",
+                self.serving.dtype
+            ),
+        ];
+        if running < requests {
+            all.push(format!(
+                "includes waiting, because only {} of them can run at once",
+                running.floor()
+            ));
+        }
+        if self.serving.model.moe {
+            all.push("the estimate for a mixture of experts is only a rough guide".into());
+        }
+        all.push("not checked: the time to the first token, and percentiles".into());
+        all
+    }
+}
+
+impl Estimate {
+    #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI prints it"))]
+    pub fn summary(&self) -> String {
+        let [fastest, slowest] = self.range_s.map(seconds);
+        format!(
+            "{} per token ({fastest} to {slowest}), {} output tokens per second",
+            seconds(self.time_per_token_s),
+            grouped(self.tokens_per_second.into())
+        )
+    }
+}
+
+/// Whether NVLink or Infinity Fabric connects each group of so many GPUs of a model in a pool.
+pub(crate) fn are_linked(
+    design: &Design,
+    topology: &Topology,
+    pool: &Pool,
+    gpu: &Gpu,
+    count: i64,
+) -> bool {
+    let job = || Job { gpus_per_pod: count, uses_rdma: false, place: None };
+    let mut hosts = pool.unlike_hosts().iter().filter(|host| {
+        design.hosts[**host].system.gpu_model().is_some_and(|own| own.name == gpu.name)
+    });
+    count == 1
+        || hosts.all(|host| {
+            Ranks::new(design, topology, pool, *host, job())
+                .is_some_and(|ranks| ranks.medium(1, count) == Medium::Direct)
+        })
+}
+
+/// `None` without a `load`.
+pub(crate) fn of_workload(
+    design: &Design,
+    topology: &Topology,
+    workload: &Workload,
+) -> Option<Speed> {
+    Some(slowest(design, topology, workload, workload.inference()?.load?))
+}
+
+/// In a mixed pool, a replica can get any GPU on which it fits.
+fn slowest(design: &Design, topology: &Topology, workload: &Workload, load: Load) -> Speed {
+    let named = workload.inference().and_then(|own| own.engine.zip(own.model.as_ref()));
+    let (engine, model) = named.ok_or("it declares no `model`")?;
+    let pool =
+        design.pool_of(workload).and_then(|id| design.pools.get(id)).ok_or("it has no pool")?;
+    let gpus = Gpus::of(design, pool).ok_or("its pool has no GPUs")?;
+
+    if workload.nodes > 1 || !workload.roles().is_empty() {
+        return Err(SEVERAL_STAGES.into());
+    }
+    if gpus.replicas() > 1
+        || pool.gpu.as_ref().is_some_and(|own| own.mig.is_some() || own.partitions() > 1)
+    {
+        return Err("no measurement covers shared or partitioned GPUs".into());
+    }
+
+    let mut estimates = Vec::new();
+    for gpu in gpu_choice::models(design, workload, pool).unwrap_or_else(|| design.gpu_models(pool))
+    {
+        let serving = gpu_choice::serving(workload, engine, model, gpus.memory(gpu, None))
+            .ok_or("its command has options that the estimate does not model")?;
+        if serving.tensor != workload.gpus {
+            return Err("no measurement covers other than tensor parallelism".into());
+        }
+        if !are_linked(design, topology, pool, gpu, workload.gpus) {
+            return Err(OVER_PCIE.into());
+        }
+
+        let servers = Servers {
+            serving,
+            gpu,
+            replicas: workload.replicas,
+            most_running: most_running(workload),
+        };
+        estimates.push(servers.speed(load)?);
+    }
+
+    let slowest =
+        estimates.into_iter().max_by(|a, b| a.time_per_token_s.total_cmp(&b.time_per_token_s));
+    slowest.ok_or("its pool has no GPUs".into())
+}
+
+fn most_running(workload: &Workload) -> Option<f64> {
+    let words = gpu_choice::words(workload);
+    let is_limit = |word: &str| {
+        matches!(&*word.replace('_', "-"), "--max-num-seqs" | "--max-running-requests")
+    };
+    words.windows(2).rfind(|pair| is_limit(pair[0]))?[1].parse().ok()
+}

@@ -1,0 +1,257 @@
+//! Suggests small design changes for a fabric that cannot be planned.
+
+use std::sync::Arc;
+
+use super::attach::{Attached, AttachedPorts, attached};
+use super::size::{Sizes, sizes};
+use super::{Switch, Tier};
+use crate::language::design::{Design, Edit, Fabric, FabricId, Shape, ShapeWord, SwitchModel};
+use crate::plan::topology::ports::mbps;
+use crate::support::base::compact::Order as _;
+use crate::support::base::names::count_of;
+use crate::support::base::quantity::total;
+use crate::support::base::{Dimension, Quantity, Rational, Table};
+
+/// Returns changes that make the fabric feasible, in design syntax and with their switch counts.
+pub fn alternatives(
+    design: &Design,
+    id: FabricId,
+    switches: &Table<Switch>,
+    models: &[Arc<SwitchModel>],
+) -> Vec<String> {
+    feasible_edits(design, id, switches, models).iter().map(|edit| edit.title(false)).collect()
+}
+
+pub(crate) fn feasible_edits<'a>(
+    design: &'a Design,
+    id: FabricId,
+    switches: &Table<Switch>,
+    models: &'a [Arc<SwitchModel>],
+) -> Vec<Edit<'a>> {
+    let Ok(attached) = attached(design, id, switches) else { return Vec::new() };
+    let search = Search { design, fabric: &design.fabrics[id], attached, models };
+    let edits = [
+        search.link_rate(),
+        search.second_tier(),
+        search.third_tier(),
+        search.ratio(),
+        search.unit(),
+        search.models(),
+    ];
+    edits.into_iter().flatten().collect()
+}
+
+struct Search<'a> {
+    design: &'a Design,
+    fabric: &'a Fabric,
+    attached: AttachedPorts,
+    /// Available switch models.
+    models: &'a [Arc<SwitchModel>],
+}
+
+/// Common oversubscription ratios, lowest first.
+const RATIOS: [(i128, i128); 6] = [(4, 3), (3, 2), (2, 1), (3, 1), (4, 1), (8, 1)];
+
+impl<'a> Search<'a> {
+    /// Sizes the fabric after applying `change`, ignoring declared switch counts.
+    fn sizes_with(&self, change: impl FnOnce(&mut Fabric)) -> Option<Sizes> {
+        let mut fabric = self.fabric.clone();
+        fabric.topology.forget_counts();
+        change(&mut fabric);
+        sizes(&fabric, &self.attached).ok()
+    }
+
+    /// Formats the switch count of each tier.
+    fn counts(&self, sizes: &Sizes) -> String {
+        let parts = Tier::ALL.map(|tier| self.count(sizes, tier));
+        parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+    }
+
+    fn count(&self, sizes: &Sizes, tier: Tier) -> Option<String> {
+        let count = sizes.count(tier) * self.fabric.planes;
+        (sizes.count(tier) > 0).then(|| format!("{count} {}", tier.noun(count)))
+    }
+
+    /// The search ignores declared switch counts, so an edit removes them.
+    fn counted(&self, edit: Edit<'a>, sizes: &Sizes) -> Edit<'a> {
+        let removals =
+            Tier::ALL.map(|tier| self.fabric.at.removal(&format!("topology.{}", tier.plural())));
+        removals.into_iter().fold(edit, Edit::and).noting(self.counts(sizes))
+    }
+
+    /// Hosts that are faster than the leaf's access ports take the cages of its uplinks.
+    fn link_rate(&self) -> Option<Edit<'a>> {
+        let leaf = self.fabric.leaf.as_ref().filter(|_| self.fabric.link_rate.is_none())?;
+        let access = leaf.cages.iter().max_by_key(|cages| cages.count)?.rate?;
+        let faster = self.attached.ports.iter().filter(|port| port.rate > mbps(access)).count();
+        if faster == 0 {
+            return None;
+        }
+
+        let slowed = |port: &Attached| Attached { rate: port.rate.min(mbps(access)), ..*port };
+        let attached = AttachedPorts {
+            ports: self.attached.ports.iter().map(slowed).collect(),
+            counts: self.attached.counts.clone(),
+            rails: self.attached.rails,
+            stand: None,
+        };
+        let sizes = Search { attached, ..*self }.sizes_with(|f| f.link_rate = Some(access))?;
+        let remark = format!(
+            "{}; this slows {} down, which otherwise take the leaves' uplink cages",
+            self.counts(&sizes),
+            count_of(faster, "faster port")
+        );
+        Some(self.counted(self.fabric.at.edit("link_rate", access), &sizes).noting(remark))
+    }
+
+    /// Prefers spines of the leaf's model, then of a model in the design, and then a larger one.
+    fn second_tier(&self) -> Option<Edit<'a>> {
+        if self.fabric.topology.word() != ShapeWord::LeafOnly {
+            return None;
+        }
+        let leaf = self.fabric.leaf.as_ref()?;
+        let own = self.fabric.spine.as_ref().unwrap_or(leaf);
+
+        let in_design = self.design.fabrics.iter().flat_map(|other| [&other.leaf, &other.spine]);
+        let others = in_design.flatten().chain(self.larger_models(leaf));
+        self.with_spines(own, None).or_else(|| {
+            let mut others = others.filter(|model| model.link_type == leaf.link_type);
+            others.find_map(|spine| {
+                self.with_spines(spine, Some(self.fabric.at.edit("spine", &spine.name)))
+            })
+        })
+    }
+
+    fn with_spines(&self, spine: &Arc<SwitchModel>, model: Option<Edit<'a>>) -> Option<Edit<'a>> {
+        let (at, limit) = (&self.fabric.at, self.fabric.oversubscription.value);
+
+        // Access switches have fewer uplinks than their hosts can fill.
+        let mut ratios = [limit].into_iter().chain(RATIOS.map(|(a, b)| Rational::new(a, b)));
+        let (ratio, sizes) = ratios.find_map(|ratio| {
+            let sizes = self.sizes_with(|f| {
+                f.topology = Shape::LeafSpine { leaves: None, spines: None };
+                f.spine = Some(spine.clone());
+                f.oversubscription.value = ratio;
+            })?;
+            Some((ratio, sizes))
+        })?;
+
+        let edit = at.edit_group("topology", ": leaf_spine").and(model);
+        let edit = edit.and((ratio != limit).then(|| self.ratio_edit(ratio)));
+        Some(edit.and(at.removal("inter_leaf")).noting(self.counts(&sizes)))
+    }
+
+    fn ratio_edit(&self, ratio: Rational) -> Edit<'a> {
+        self.fabric.at.edit("oversubscription", format!("{}:{}", ratio.numer(), ratio.denom()))
+    }
+
+    fn third_tier(&self) -> Option<Edit<'a>> {
+        let spine = self.fabric.spine.as_ref().filter(|_| self.has_two_tiers())?;
+        let core = self.fabric.core.as_ref().unwrap_or(spine);
+        let sizes = self.sizes_with(|f| {
+            f.topology = f.topology.with_third_tier();
+            f.core = Some(core.clone());
+        })?;
+        let at = &self.fabric.at;
+        let topology =
+            at.edit_group("topology", format!(": fat_tree {{ tiers = 3{} }}", self.rails()));
+        Some(
+            topology
+                .and(at.edit("spine", &spine.name))
+                .and(at.edit("core", &core.name))
+                .noting(self.counts(&sizes)),
+        )
+    }
+
+    fn has_two_tiers(&self) -> bool {
+        let topology = &self.fabric.topology;
+        !matches!(topology.word(), ShapeWord::LeafOnly | ShapeWord::RailOnly)
+            && !topology.is_three_tier()
+    }
+
+    /// Formats the fabric's rail settings as `fat_tree` fields.
+    fn rails(&self) -> String {
+        match self.rail_unit() {
+            Some(unit) => format!(", unit = {unit}, rails = true"),
+            None => String::new(),
+        }
+    }
+
+    /// Returns the number of hosts per unit if the topology has one leaf per rail.
+    fn rail_unit(&self) -> Option<i64> {
+        self.fabric.topology.unit().filter(|_| self.fabric.topology.rails())
+    }
+
+    fn ratio(&self) -> Option<Edit<'a>> {
+        let ratios = RATIOS.into_iter().map(|(a, b)| Rational::new(a, b));
+        ratios
+            .filter(|ratio| *ratio > self.fabric.oversubscription.value)
+            .find_map(|ratio| self.with_ratio(ratio))
+    }
+
+    fn with_ratio(&self, ratio: Rational) -> Option<Edit<'a>> {
+        let sizes =
+            self.sizes_with(|f| f.oversubscription = Quantity::new(ratio, Dimension::Ratio))?;
+        // Without `topology`, the field would also add spines.
+        let keeps_shape = self.fabric.spine.is_some() || self.fabric.at.set("topology").is_some();
+        keeps_shape.then(|| self.counted(self.ratio_edit(ratio), &sizes))
+    }
+
+    fn unit(&self) -> Option<Edit<'a>> {
+        let unit = self.rail_unit()?;
+        let smaller = (unit * 3 / 4..unit).rev().chain([unit / 2, unit / 4]);
+        smaller.filter(|hosts| *hosts > 0).find_map(|hosts| self.with_unit(hosts))
+    }
+
+    fn with_unit(&self, hosts: i64) -> Option<Edit<'a>> {
+        let sizes = self.sizes_with(|f| f.topology.set_unit(hosts))?;
+        Some(self.counted(self.fabric.at.edit("topology.unit", hosts), &sizes))
+    }
+
+    /// Suggests the smallest switch model from the design or library that works for both tiers.
+    fn models(&self) -> Option<Edit<'a>> {
+        let candidates = self.larger_models(self.fabric.leaf.as_ref()?);
+        candidates.into_iter().find_map(|model| self.with_model(model))
+    }
+
+    fn with_model(&self, model: &Arc<SwitchModel>) -> Option<Edit<'a>> {
+        let sizes = self.sizes_with(|f| replace_switches(f, model))?;
+        let at = &self.fabric.at;
+        let upper = ["spine", "core"].map(|tier| at.set(tier).map(|_| at.edit(tier, &model.name)));
+        Some(self.counted(upper.into_iter().fold(at.edit("leaf", &model.name), Edit::and), &sizes))
+    }
+
+    /// Returns the comparable models with more bandwidth than `leaf`, smallest first.
+    fn larger_models(&self, leaf: &SwitchModel) -> Vec<&Arc<SwitchModel>> {
+        let models = self.models.iter();
+        let mut larger: Vec<_> = models.filter(|model| is_larger(model, leaf)).collect();
+        larger.order_by_key(|model| (bandwidth(model), ports(model)));
+        larger
+    }
+}
+
+/// Uses `model` for every existing tier.
+fn replace_switches(fabric: &mut Fabric, model: &Arc<SwitchModel>) {
+    fabric.leaf = Some(model.clone());
+    fabric.spine = fabric.spine.as_ref().map(|_| model.clone());
+    fabric.core = fabric.core.as_ref().map(|_| model.clone());
+}
+
+/// Whether `model` has the same vendor and link type as `other`, and more bandwidth.
+fn is_larger(model: &SwitchModel, other: &SwitchModel) -> bool {
+    model.link_type == other.link_type
+        && model.name != other.name
+        && model.product.vendor == other.product.vendor
+        && bandwidth(model) > bandwidth(other)
+}
+
+fn ports(model: &SwitchModel) -> i64 {
+    model.cages.iter().map(|cages| cages.count * cages.links).sum()
+}
+
+fn bandwidth(model: &SwitchModel) -> Rational {
+    total(model.cages.iter().filter_map(|cages| {
+        let links = Rational::from_integer((cages.count * cages.links).into());
+        Some(cages.rate?.value * links)
+    }))
+}

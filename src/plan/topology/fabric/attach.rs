@@ -1,0 +1,240 @@
+//! Collects the ports attached to a fabric, in the order in which they get switch ports.
+
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashSet;
+
+use super::super::links::host_rate;
+use super::super::ports::Mbps;
+use super::super::{device_of, is_management};
+use super::locked_plane::LockedPlane;
+use super::{End, FabricPlan, Fault, Switch, Tier};
+use crate::language::design::{
+    Design, DeviceKind, Fabric, FabricId, FabricKind, Host, HostId, NicPort, PortRef, SwitchModel,
+    hosts_of,
+};
+use crate::support::base::{Rational, Table};
+
+/// One attached port with its rate.
+#[derive(Clone, Copy)]
+pub struct Attached {
+    /// The port.
+    pub end: End,
+    /// The link rate per plane.
+    pub rate: Mbps,
+    /// The device number. Hosts come first, then other devices. Single-port devices alternate
+    /// between the leaves of a pair.
+    pub owner: u32,
+    /// The port's position among the owner's ports.
+    pub ordinal: u32,
+    /// The owner's index in order of first occurrence.
+    pub index: u32,
+}
+
+/// All ports attached to a fabric.
+#[derive(Default)]
+pub struct AttachedPorts {
+    /// The ports in order.
+    pub ports: Vec<Attached>,
+    /// Each owner's number of ports, in order of first occurrence.
+    pub counts: Vec<u32>,
+    /// Maximum number of ports per owner.
+    pub rails: i64,
+    /// The fabric's state in the lock file, if any.
+    pub stand: Option<LockedPlane>,
+}
+
+impl AttachedPorts {
+    fn push(&mut self, end: End, rate: Mbps, owner: u32, index: u32) {
+        let count = &mut self.counts[index as usize];
+        self.ports.push(Attached { end, rate, owner, ordinal: *count, index });
+        *count += 1;
+    }
+}
+
+#[derive(Default)]
+struct AttachBuilder {
+    attached: AttachedPorts,
+    /// The index of each owner, or `u32::MAX` if not yet assigned.
+    indices: Vec<u32>,
+}
+
+impl AttachBuilder {
+    fn push(&mut self, end: End, rate: Mbps, owner: u32) {
+        let index = self.index(owner);
+        self.attached.push(end, rate, owner, index);
+    }
+
+    /// Returns the owner's index in order of first occurrence.
+    fn index(&mut self, owner: u32) -> u32 {
+        if self.indices.len() <= owner as usize {
+            self.indices.resize(owner as usize + 1, u32::MAX);
+        }
+        let index = &mut self.indices[owner as usize];
+        if *index == u32::MAX {
+            *index = self.attached.counts.len() as u32;
+            self.attached.counts.push(0);
+        }
+        *index
+    }
+
+    /// Adds the host ports in `attach`, then `management`. Preallocates for `others` more ports.
+    fn add_hosts(
+        &mut self,
+        design: &Design,
+        fabric: &Fabric,
+        management: &[PortRef],
+        others: usize,
+    ) -> Result<(), Fault> {
+        let mut rates = Rates::new(fabric)?;
+        let ports = &mut self.attached.ports;
+        ports.reserve_exact(fabric.attach.len() + management.len() + others);
+        for port in fabric.attach.iter().chain(management) {
+            let Some(nic_port) = design.nic_port(*port) else { continue };
+            self.push(End::Host(*port), rates.get(*port, nic_port)?, port.host.index() as u32);
+        }
+        self.attached.rails = self.attached.counts.iter().copied().max().unwrap_or(0).into();
+        Ok(())
+    }
+
+    /// Adds switches and PDUs as owners, numbered after all hosts.
+    fn add_others(&mut self, design: &Design, id: FabricId, switches: &Table<Switch>) {
+        for (owner, end) in (design.hosts.len() as u32..).zip(non_host_ends(design, id, switches)) {
+            self.push(end, 1000, owner);
+        }
+    }
+}
+
+/// Returns the ports attached to a fabric. A management fabric also connects all BMCs, switches and
+/// PDUs.
+pub fn attached(
+    design: &Design,
+    id: FabricId,
+    switches: &Table<Switch>,
+) -> Result<AttachedPorts, Fault> {
+    let fabric = &design.fabrics[id];
+    let mut builder = AttachBuilder::default();
+    if fabric.management {
+        builder.add_hosts(design, fabric, &management_ports(design), switches.len())?;
+        builder.add_others(design, id, switches);
+    } else {
+        builder.add_hosts(design, fabric, &[], 0)?;
+    }
+    Ok(builder.attached)
+}
+
+/// The management ports of the switches of other fabrics, and PDUs.
+fn non_host_ends(
+    design: &Design,
+    id: FabricId,
+    switches: &Table<Switch>,
+) -> impl Iterator<Item = End> {
+    let managed = switches
+        .with_ids()
+        .filter(move |(_, switch)| switch.fabric != id && switch.model.management_port);
+    managed.map(|(switch, _)| End::SwitchManagement(switch)).chain(pdus(design))
+}
+
+fn pdus(design: &Design) -> impl Iterator<Item = End> {
+    design
+        .racks
+        .with_ids()
+        .flat_map(|(id, rack)| (0..rack.pdus.clamp(0, 64)).map(move |n| End::Pdu(id, n as u8)))
+}
+
+/// Computes the link rates of attached ports.
+struct Rates<'a> {
+    fabric: &'a Fabric,
+    leaf: &'a SwitchModel,
+    /// The last result. Consecutive ports are usually the same port of identical systems.
+    cached: Option<(&'a NicPort, Mbps)>,
+}
+
+impl<'a> Rates<'a> {
+    fn new(fabric: &'a Fabric) -> Result<Self, Fault> {
+        let leaf = fabric.leaf.as_ref().ok_or(Fault::NoModel(Tier::Leaf))?;
+        Ok(Self { fabric, leaf, cached: None })
+    }
+
+    fn get(&mut self, port: PortRef, nic_port: &'a NicPort) -> Result<Mbps, Fault> {
+        match self.cached {
+            Some((same, rate)) if std::ptr::eq(same, nic_port) => Ok(rate),
+            _ => self.compute(port, nic_port),
+        }
+    }
+
+    /// Computes and caches the rate after a cache miss.
+    fn compute(&mut self, port: PortRef, nic_port: &'a NicPort) -> Result<Mbps, Fault> {
+        self.check_type(port, nic_port)?;
+        let rate = host_rate(self.fabric, nic_port);
+        self.cached = Some((nic_port, rate));
+        Ok(rate)
+    }
+
+    /// Checks that the port supports the leaf's link type. RoCE uses Ethernet switches.
+    fn check_type(&self, port: PortRef, nic_port: &NicPort) -> Result<(), Fault> {
+        if nic_port.speaks(self.leaf.link_type) {
+            return Ok(());
+        }
+        let (types, leaf) = (nic_port.link_types.clone(), self.leaf);
+        Err(Fault::LinkType(port, types, leaf.name.clone(), leaf.link_type))
+    }
+}
+
+/// Returns the host management ports that are not explicitly attached to a fabric.
+pub fn management_ports(design: &Design) -> Vec<PortRef> {
+    let named = named_management(design);
+    let all = design.hosts.with_ids().flat_map(|(id, host)| host_management_ports(id, host));
+    all.filter(|port| !named.contains(port)).collect()
+}
+
+/// Returns the management ports that are explicitly attached to a fabric.
+fn named_management(design: &Design) -> FxHashSet<PortRef> {
+    let named = design.fabrics.iter().flat_map(|fabric| &fabric.attach).copied();
+    named.filter(|port| is_management(design, *port)).collect()
+}
+
+fn host_management_ports(id: HostId, host: &Host) -> impl Iterator<Item = PortRef> {
+    let nics = host.system.nics().filter(|(.., nic)| nic.is_management());
+    nics.flat_map(move |(device, _, nic)| {
+        (0..nic.ports.len() as u8).map(move |port| PortRef { host: id, device, port })
+    })
+}
+
+/// Plans the domains of an NVLink fabric.
+pub fn nvlink(design: &Design, fabric: &Fabric) -> FabricPlan {
+    let mut plan = FabricPlan { max_hops: 2, ..FabricPlan::default() };
+    let mut domains: BTreeMap<u64, i64> = BTreeMap::new();
+    for port in &fabric.attach {
+        let host = &design.hosts[port.host];
+        *domains.entry(nvlink_domain(fabric, host, *port)).or_default() += 1;
+        if let DeviceKind::Gpu(gpu) = &device_of(design, *port).kind {
+            plan.injection +=
+                gpu.nvlink.as_ref().map_or(Rational::default(), |nvlink| nvlink.bandwidth());
+        }
+    }
+    plan.domains = domains.into_values().collect();
+    plan
+}
+
+/// Returns a key for the port's NVLink domain, based on its host or rack.
+fn nvlink_domain(fabric: &Fabric, host: &Host, port: PortRef) -> u64 {
+    let host_index = port.host.index() as u64;
+    match host.rack {
+        _ if !fabric.joins_racks() => host_index,
+        Some(rack) => rack.index() as u64,
+        None => host_index << 32,
+    }
+}
+
+/// Plans an externally managed fabric, using the provider's bandwidth or the sum of the port rates.
+pub fn managed(design: &Design, fabric: &Fabric) -> FabricPlan {
+    let hosts = hosts_of(&fabric.attach);
+    let injection = if let FabricKind::Managed { bandwidth, .. } = fabric.kind {
+        bandwidth.value * Rational::from_integer(hosts as i128)
+    } else {
+        fabric.attach.iter().filter_map(|port| Some(design.nic_port(*port)?.rate.value)).sum()
+    };
+    let rails = (fabric.attach.len() / hosts.max(1)) as i64;
+    FabricPlan { injection, rails, ..FabricPlan::default() }
+}

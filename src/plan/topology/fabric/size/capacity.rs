@@ -1,0 +1,90 @@
+//! Counts the bandwidth, uplinks and cages that the ports of a leaf need.
+
+use super::{Sizer, ceil_ratio};
+use crate::language::design::SwitchedLink;
+use crate::plan::topology::fabric::Fault;
+use crate::plan::topology::fabric::attach::Attached;
+use crate::plan::topology::ports::Mbps;
+use crate::support::base::Rational;
+
+impl Sizer<'_> {
+    /// Counts links by rate. A leaf has many ports but few distinct rates.
+    pub(super) fn by_rate(&self, list: &[u32]) -> Vec<(Mbps, i64)> {
+        let mut out: Vec<(Mbps, i64)> = Vec::new();
+        for port in list {
+            let Attached { rate, .. } = self.attached.ports[*port as usize];
+            match out.iter_mut().find(|(known, _)| *known == rate) {
+                Some((_, n)) => *n += 1,
+                None => out.push((rate, 1)),
+            }
+        }
+        out.sort_unstable();
+        out
+    }
+
+    fn bandwidth(&self, list: &[u32]) -> u64 {
+        self.by_rate(list).into_iter().map(|(rate, n)| u64::from(rate) * n as u64).sum()
+    }
+
+    pub(super) fn max_bandwidth(&self, leaves: &[Vec<u32>]) -> u64 {
+        leaves.iter().map(|l| self.bandwidth(l)).max().unwrap_or(0)
+    }
+
+    /// Uplinks that a leaf with these ports needs.
+    pub(super) fn uplinks(&self, list: &[u32]) -> i64 {
+        self.uplinks_of(self.bandwidth(list))
+    }
+
+    pub(super) fn uplinks_of(&self, bandwidth: u64) -> i64 {
+        let min_up = if self.leaf.link_type == SwitchedLink::Ethernet { 2 } else { 1 };
+        self.trunks_for(bandwidth).max(min_up)
+    }
+
+    /// Returns the number of trunks for a downlink bandwidth at the fabric's oversubscription
+    /// ratio.
+    pub(super) fn trunks_for(&self, bandwidth: u64) -> i64 {
+        let trunk = Rational::from_integer(self.trunk.max(1).into());
+        ceil_ratio(bandwidth, self.fabric.oversubscription.value * trunk)
+    }
+
+    /// Returns the size of the cage group that trunks use.
+    pub(super) fn cages(&self) -> i64 {
+        self.leaf_fit(self.trunk).map_or(0, |f| f.cages)
+    }
+
+    /// Counts the cages that the given links and trunks use in the trunk cage group.
+    pub(super) fn cages_used(&self, rates: &[(Mbps, i64)], trunks: i64) -> Result<i64, Fault> {
+        let trunk = self.need_leaf_fit(self.trunk)?;
+        let mut cages = trunk.cages_for(trunks);
+        for (rate, n) in rates {
+            let fit = self.need_leaf_fit(*rate)?;
+            let needed = fit.cages_for(*n);
+            if fit.group == trunk.group {
+                cages += needed;
+            } else if needed > fit.cages {
+                // Another cage group is over capacity, so the links cannot fit.
+                return Ok(i64::MAX);
+            }
+        }
+        Ok(cages)
+    }
+
+    /// Returns how many uplinks fit on the fullest leaf.
+    pub(super) fn uplink_capacity(
+        &self,
+        leaves: &[Vec<u32>],
+        full: Option<(Mbps, i64)>,
+    ) -> Result<i64, Fault> {
+        let trunk = self.need_leaf_fit(self.trunk)?;
+        let mut used = 0;
+        match full {
+            Some((rate, unit)) => used = self.cages_used(&[(rate, unit)], 0)?,
+            None => {
+                for list in leaves {
+                    used = used.max(self.cages_used(&self.by_rate(list), 0)?);
+                }
+            }
+        }
+        Ok(if used > trunk.cages { -1 } else { (trunk.cages - used) * i64::from(trunk.mode.links) })
+    }
+}

@@ -1,0 +1,146 @@
+//! Sizes a fabric that has only leaves.
+
+use std::collections::BTreeMap;
+
+use num_traits::ToPrimitive as _;
+
+use super::{MAX_LEAVES, Sizer, Sizes, ceil_ratio, max_leaf_ports};
+use crate::plan::topology::fabric::Fault;
+use crate::plan::topology::ports::Mbps;
+use crate::support::base::Rational;
+use crate::support::base::quantity::total;
+
+impl Sizer<'_> {
+    /// Sizes a fabric without spines: one leaf, a linked pair, or leaves connected through uplinks.
+    pub(super) fn leaf_only(&self) -> Result<Sizes, Fault> {
+        let fabric = self.fabric;
+        let leaves =
+            fabric.topology.leaves().unwrap_or_else(|| self.leaves_needed()).clamp(1, MAX_LEAVES);
+        let (assigned, both) = match self.assign_locked(self.pair(leaves), None)? {
+            Some(assigned) => (assigned, self.is_on_both()),
+            None => self.assign_to_leaves(leaves as usize),
+        };
+        let leaves = assigned.len() as i64;
+        let both = both && !fabric.is_infiniband() && leaves == 2;
+        let inter = self.inter_leaf(&assigned, both);
+        let uplinks = fabric.uplink.as_ref().map_or(0, |u| u.links);
+        if leaves > 1 && uplinks == 0 && (inter == 0 || leaves > 2) {
+            return Err(Fault::Islands(leaves));
+        }
+        let sizes = Sizes {
+            trunk: self.trunk,
+            down: self.max_bandwidth(&assigned),
+            site: self.site,
+            uplinked: uplinks > 0,
+            inter: if leaves == 2 { inter } else { 0 },
+            both,
+            ..Sizes::default()
+        };
+        let reserved = self.site + sizes.inter;
+        for list in &assigned {
+            self.check_leaf(list, reserved, inter + uplinks)?;
+        }
+        Ok(Sizes { leaves: assigned, ..sizes })
+    }
+
+    /// Returns the number of leaves per device without spines: 2 for a pair, otherwise 1.
+    fn pair(&self, leaves: i64) -> usize {
+        let locked = self.attached.stand.as_ref().map(|locked| locked.leaves.len() as i64);
+        if locked.unwrap_or(leaves) == 2 { 2 } else { 1 }
+    }
+
+    /// Distributes the ports over the leaves. Also returns whether a device uses both leaves of a
+    /// pair.
+    fn assign_to_leaves(&self, leaves: usize) -> (Vec<Vec<u32>>, bool) {
+        let ports = &self.attached.ports;
+        let mut assigned: Vec<Vec<u32>> = vec![Vec::new(); leaves];
+        let mut alternate = 0_usize;
+        let mut both = false;
+        for (i, a) in ports.iter().enumerate() {
+            let leaf = if leaves > 2 {
+                // With more than two leaves, fill in order so that hosts in a rack share a leaf.
+                i * leaves / ports.len()
+            } else if self.attached.counts[a.index as usize] == 1 {
+                alternate += 1;
+                (alternate - 1) % leaves
+            } else {
+                both = true;
+                a.ordinal as usize % leaves
+            };
+            assigned[leaf].push(i as u32);
+        }
+        (assigned, both)
+    }
+
+    /// Returns the number of direct links between leaves in a fabric without spines.
+    fn inter_leaf(&self, leaves: &[Vec<u32>], both: bool) -> i64 {
+        match self.fabric.inter_leaf {
+            Some(links) => links.max(0),
+            None if leaves.len() < 2 => 0,
+            // Connect the leaves of a locked fabric even if no host is attached to both.
+            None if !self.fabric.is_infiniband() => {
+                (4 * i64::from(both || self.is_lone_locked_leaf())).max(self.locked_uplinks())
+            }
+            None => ceil_ratio(max_leaf_ports(leaves) as u64, self.fabric.oversubscription.value)
+                .max(self.locked_uplinks()),
+        }
+    }
+
+    /// Whether the lock file has one leaf and no uplink could connect a second leaf to it.
+    fn is_lone_locked_leaf(&self) -> bool {
+        let locked = self.attached.stand.as_ref();
+        self.fabric.uplink.is_none() && locked.is_some_and(|locked| locked.leaves.len() == 1)
+    }
+
+    /// Checks that the ports in `list` and `trunks` fit on a leaf. `up` is used only in the error.
+    fn check_leaf(&self, list: &[u32], trunks: i64, up: i64) -> Result<(), Fault> {
+        if self.cages_used(&self.by_rate(list), trunks)? <= self.cages() {
+            return Ok(());
+        }
+        let radix = self.leaf_fit(self.trunk).map_or(0, |f| f.radix());
+        // If hosts and trunks use separate cage groups, report the shortage of host cages.
+        let rates = self.by_rate(list);
+        let host = rates.iter().max_by_key(|(_, n)| *n).map(|(rate, _)| *rate).filter(|rate| {
+            let group = |rate: Mbps| self.leaf_fit(rate).map(|f| f.group);
+            group(*rate) != group(self.trunk)
+        });
+        let holds_hosts =
+            |rate: Mbps| self.leaf_fit(rate).is_some_and(|fit| fit.radix() >= list.len() as i64);
+        Err(match host {
+            Some(rate) if holds_hosts(rate) && trunks > radix => {
+                Fault::LeafPorts { down: 0, up: trunks, radix, rate: self.trunk }
+            }
+            Some(rate) => Fault::LeafPorts {
+                down: list.len() as i64,
+                up: 0,
+                radix: self.leaf_fit(rate).map_or(0, |f| f.radix()),
+                rate,
+            },
+            None => Fault::LeafPorts { down: list.len() as i64, up, radix, rate: self.trunk },
+        })
+    }
+
+    /// Returns the number of leaves needed for the attached ports alone.
+    fn leaves_needed(&self) -> i64 {
+        let share = |(rate, n): (_, i64)| {
+            Rational::new(n.into(), self.leaf_fit(rate).map_or(1, |f| f.radix()).max(1).into())
+        };
+        let sum = total(self.by_rate(&self.all_ports()).into_iter().map(share));
+        sum.ceil().to_integer().to_i64().unwrap_or(1)
+    }
+
+    /// Returns a lower bound on the leaf count from the capacity of each cage group.
+    pub(super) fn leaves_by_cages(&self) -> i64 {
+        let mut needed: BTreeMap<u8, Rational> = BTreeMap::new();
+        for (rate, n) in self.by_rate(&self.all_ports()) {
+            if let Some(fit) = self.leaf_fit(rate).filter(|fit| fit.radix() > 0) {
+                *needed.entry(fit.group).or_insert_with(|| Rational::from_integer(0)) +=
+                    Rational::new(n.into(), fit.radix().into());
+            }
+        }
+        needed
+            .into_values()
+            .max()
+            .map_or(1, |leaves| leaves.ceil().to_integer().to_i64().unwrap_or(1))
+    }
+}

@@ -1,0 +1,158 @@
+//! Assigns the attached ports to leaves.
+
+use num_traits::ToPrimitive as _;
+
+use super::{MAX_LEAVES, Sizer, max_leaf_ports, unit};
+use crate::language::design::FabricWord;
+use crate::plan::topology::fabric::Fault;
+use crate::plan::topology::ports::{Fit, Mbps};
+use crate::support::base::Rational;
+
+impl Sizer<'_> {
+    /// Assigns `per_group` leaves to each group. Locked leaves keep their group.
+    pub(super) fn groups(&self, count: usize, per_group: usize) -> Vec<Vec<u32>> {
+        let locked = self.attached.stand.as_ref().map_or(&[][..], |locked| &locked.pods);
+        let mut groups = vec![Vec::new(); count];
+        locked.iter().zip(0..).for_each(|(group, leaf)| groups[*group].push(leaf));
+        let mut new = locked.len() as u32..(count * per_group) as u32;
+        for group in &mut groups {
+            group.extend(new.by_ref().take(per_group.saturating_sub(group.len())));
+        }
+        groups
+    }
+
+    /// Assigns rail i of each host to leaf i of the host's unit.
+    pub(super) fn assign_by_rail(&self) -> Vec<Vec<u32>> {
+        let unit = unit(self.fabric) as usize;
+        let rails = self.attached.rails.max(1) as usize;
+        let units = self.attached.counts.len().div_ceil(unit).max(1);
+        let mut leaves: Vec<Vec<u32>> =
+            (0..units * rails).map(|_| Vec::with_capacity(unit.min(1024))).collect();
+        for (i, a) in self.attached.ports.iter().enumerate() {
+            leaves[a.index as usize / unit * rails + a.ordinal as usize].push(i as u32);
+        }
+        leaves
+    }
+
+    /// Ethernet hosts connect to a leaf pair. Other hosts connect to one leaf.
+    pub(super) fn leaves_per_host(&self) -> usize {
+        let pairs = self.fabric.word() == FabricWord::Ethernet && self.attached.ports.len() > 1;
+        if pairs { 2 } else { 1 }
+    }
+
+    /// Fills leaves in host order, with a leaf count divisible by `multiple`. On Ethernet, each
+    /// host connects to both leaves of a pair.
+    pub(super) fn assign_in_order(&self, multiple: i64) -> Result<Vec<Vec<u32>>, Fault> {
+        let ports = &self.attached.ports;
+        let group = self.leaves_per_host() as i64;
+        let step = group * multiple;
+        let declared = self
+            .fabric
+            .topology
+            .leaves()
+            .map(|l| (l / self.fabric.planes.max(1)).clamp(1, MAX_LEAVES));
+        let owned = self.ports_by_owner();
+        let last = (ports.len() as i64 / step + 2) * step;
+        let min_leaves = self.min_leaves()?.map_or(last, |low| (low + step - 1) / step * step);
+        let mut leaves = declared.unwrap_or(min_leaves.max(group).min(last)).max(1);
+        loop {
+            let assigned = self.spread(&owned, leaves, group);
+            if self.max_cages(&assigned)? <= self.cages() {
+                return Ok(assigned);
+            }
+            if declared.is_some() || leaves >= last {
+                let up = assigned.iter().map(|list| self.uplinks(list)).max().unwrap_or(0);
+                return Err(self.leaf_ports_error(max_leaf_ports(&assigned), up));
+            }
+            leaves += step;
+        }
+    }
+
+    fn ports_by_owner(&self) -> Vec<Vec<u32>> {
+        let counts = self.attached.counts.iter();
+        let mut owned: Vec<Vec<u32>> = counts.map(|n| Vec::with_capacity(*n as usize)).collect();
+        for (i, port) in self.attached.ports.iter().enumerate() {
+            owned[port.index as usize].push(i as u32);
+        }
+        owned
+    }
+
+    /// Returns the highest cage usage of any leaf in the trunk cage group, including trunks.
+    fn max_cages(&self, leaves: &[Vec<u32>]) -> Result<i64, Fault> {
+        let mut max = 0;
+        for list in leaves {
+            let trunks = self.uplinks(list) + self.site;
+            max = max.max(self.cages_used(&self.by_rate(list), trunks)?);
+        }
+        Ok(max)
+    }
+
+    /// Returns a lower bound on the leaf count, or `None` if no count can work. The bound avoids
+    /// most assignment attempts, each of which visits every port.
+    fn min_leaves(&self) -> Result<Option<i64>, Fault> {
+        let trunk = self.need_leaf_fit(self.trunk)?;
+        let rates = self.by_rate(&self.all_ports());
+        let cages =
+            |links: i64, fit: Fit| Rational::new(links.into(), fit.mode.links.max(1).into());
+        // Count fractional cages, as if links could share cages without waste.
+        let available = Rational::from_integer(trunk.cages.into()) - cages(self.site, trunk);
+        let ratio = self.fabric.oversubscription.value;
+        let mut needed = Rational::from_integer(0);
+        let mut min_leaves = self.leaves_by_cages();
+        for (rate, count) in rates {
+            let fit = self.need_leaf_fit(rate)?;
+            if fit.group == trunk.group {
+                needed += cages(count, fit);
+            }
+            let bandwidth =
+                Rational::new(i128::from(rate) * i128::from(count), self.trunk.max(1).into());
+            needed += bandwidth / ratio * cages(1, trunk);
+            // Also compute the bound with whole cages, for this rate alone.
+            let max_ports = self.max_ports_per_leaf(rate, count)?;
+            if max_ports == 0 {
+                return Ok(None);
+            }
+            min_leaves = min_leaves.max((count + max_ports - 1) / max_ports);
+        }
+        if available <= Rational::from_integer(0) {
+            return Ok(None);
+        }
+        let shared = (needed / available).ceil().to_integer().to_i64().unwrap_or(i64::MAX / 2);
+        Ok(Some(min_leaves.max(shared)))
+    }
+
+    /// Returns how many ports of `rate` fit on one leaf together with their uplinks.
+    fn max_ports_per_leaf(&self, rate: Mbps, count: i64) -> Result<i64, Fault> {
+        let (mut fits, mut too_many) = (0, count + 1);
+        while too_many - fits > 1 {
+            let ports = fits + (too_many - fits) / 2;
+            let trunks = self.uplinks_of(u64::from(rate) * ports as u64) + self.site;
+            if self.cages_used(&[(rate, ports)], trunks)? <= self.cages() {
+                fits = ports;
+            } else {
+                too_many = ports;
+            }
+        }
+        Ok(fits)
+    }
+
+    fn spread(&self, owned: &[Vec<u32>], leaves: i64, group: i64) -> Vec<Vec<u32>> {
+        let group = group.min(leaves).max(1);
+        let groups = (leaves / group).max(1) as usize;
+        let mut out: Vec<Vec<u32>> = vec![Vec::new(); leaves as usize];
+        let mut alternate = vec![0_usize; groups];
+        for (i, list) in owned.iter().enumerate() {
+            let g = i * groups / owned.len().max(1);
+            for port in list {
+                let side = if list.len() == 1 {
+                    alternate[g] += 1;
+                    (alternate[g] - 1) % group as usize
+                } else {
+                    self.attached.ports[*port as usize].ordinal as usize % group as usize
+                };
+                out[g * group as usize + side].push(*port);
+            }
+        }
+        out
+    }
+}

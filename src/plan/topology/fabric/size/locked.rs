@@ -1,0 +1,91 @@
+//! Keeps the leaves, ports and uplinks that a lock file records.
+
+use num_traits::ToPrimitive as _;
+
+use super::{MAX_LEAVES, Sizer};
+use crate::plan::topology::fabric::free_ports::{Assignment, FillParams};
+use crate::plan::topology::fabric::locked_plane::LockedPlane;
+use crate::plan::topology::fabric::{Fault, free_ports};
+use crate::support::base::Rational;
+
+impl Sizer<'_> {
+    /// Assigns ports to locked leaves, adding leaves as needed. Returns `None` if nothing is
+    /// locked.
+    pub(super) fn assign_locked(
+        &self,
+        group: usize,
+        max_devices: Option<usize>,
+    ) -> Result<Option<Vec<Vec<u32>>>, Fault> {
+        let Some(locked) = &self.attached.stand else { return Ok(None) };
+        let declared = self.declared_leaves(locked);
+        let params = FillParams {
+            model: self.leaf,
+            group,
+            max_devices,
+            trunks: (locked.up, self.need_leaf_fit(self.trunk)?),
+            bandwidth: None,
+            site: self.site,
+            limit: declared.unwrap_or(MAX_LEAVES as usize),
+        };
+        let (mut leaves, leaf_ports) =
+            self.fill(locked, params).ok_or_else(|| self.leaves_full_error(locked))?;
+        leaves.resize(leaves.len().max(declared.unwrap_or(0)), Vec::new());
+        self.leaf_ports.replace(leaf_ports);
+        Ok(Some(leaves))
+    }
+
+    /// Returns the declared leaves per plane. The design may give the total for all planes.
+    fn declared_leaves(&self, locked: &LockedPlane) -> Option<usize> {
+        let all = self.fabric.topology.leaves()?.clamp(1, MAX_LEAVES) as usize;
+        let per_plane = all / self.fabric.planes.max(1) as usize;
+        Some(if per_plane < locked.leaves.len() { all } else { per_plane })
+    }
+
+    /// Fills the locked leaves. Adds uplinks, one per spine at a time, if that avoids new leaves.
+    fn fill(&self, locked: &LockedPlane, mut params: FillParams) -> Option<Assignment> {
+        if locked.spines == 0 || params.max_devices.is_some() {
+            return free_ports::fill(self.attached, locked, &params);
+        }
+        let (mut best, fit) = (None::<Assignment>, params.trunks.1);
+        for up in (locked.up..=fit.radix()).step_by(locked.spines_of_pod() as usize) {
+            (params.trunks.0, params.bandwidth) = (up, Some(self.carried_by(up)));
+            let filled = free_ports::fill(self.attached, locked, &params);
+            best = best.into_iter().chain(filled).min_by_key(|(leaves, _)| leaves.len());
+            if best.as_ref().is_some_and(|(leaves, _)| leaves.len() == locked.leaves.len()) {
+                break;
+            }
+        }
+        best
+    }
+
+    /// Returns the downlink bandwidth that the given number of trunks can support.
+    fn carried_by(&self, trunks: i64) -> u64 {
+        let up = Rational::from_integer(i128::from(trunks) * i128::from(self.trunk));
+        (up * self.fabric.oversubscription.value).to_integer().to_u64().unwrap_or(u64::MAX)
+    }
+
+    /// Whether any device in a locked fabric has ports on two leaves.
+    pub(super) fn is_on_both(&self) -> bool {
+        let mut first = vec![None; self.attached.counts.len()];
+        let leaf_ports = self.leaf_ports.borrow();
+        let mut pairs = leaf_ports.iter().zip(&self.attached.ports);
+        pairs.any(|(leaf_port, port)| {
+            *first[port.index as usize].get_or_insert(leaf_port.leaf) != leaf_port.leaf
+        })
+    }
+
+    /// Returns the locked uplinks per leaf. Removing hosts does not reduce this number.
+    pub(super) fn locked_uplinks(&self) -> i64 {
+        self.attached.stand.as_ref().map_or(0, |locked| locked.up)
+    }
+
+    /// Returns the locked spines per pod.
+    pub(super) fn locked_spines(&self) -> i64 {
+        self.attached.stand.as_ref().map_or(1, LockedPlane::spines_of_pod)
+    }
+
+    fn leaves_full_error(&self, locked: &LockedPlane) -> Fault {
+        let max_devices = locked.things.iter().max().copied().unwrap_or(0);
+        self.leaf_ports_error(max_devices as i64 + 1, locked.up)
+    }
+}

@@ -1,0 +1,329 @@
+//! Sizes the spines, cores and dragonfly groups that join the leaves.
+
+use std::ops::RangeInclusive;
+
+use super::{Cores, MAX_LEAVES, Pod, Sizer, Sizes, ceil, ceil_ratio, even, gcd, max_leaf_ports};
+use crate::language::design::ShapeWord;
+use crate::plan::topology::fabric::{Fault, Tier, fit};
+use crate::plan::topology::ports::{Fit, Mbps};
+use crate::support::base::Rational;
+
+/// Returns the spine count (at least `min_spines`) and the uplinks per leaf. Extra uplinks may
+/// allow an even split over fewer spines. Minimizes spines first, then uplinks.
+fn fewest_spines(
+    links: RangeInclusive<i64>,
+    min_spines: i64,
+    needed: impl Fn(i64) -> i64,
+) -> Option<(i64, i64)> {
+    links.filter_map(|up| Some((even(up, needed(up).max(min_spines))?, up))).min()
+}
+
+/// Adds uplinks to the spines of smaller pods so that each spine connects evenly to all cores.
+/// Returns `None` if there are too few ports.
+fn balance_uplinks(
+    pods: &[Pod],
+    leaf_up: i64,
+    spine_radix: i64,
+    core_radix: i64,
+) -> Option<(Vec<Pod>, Cores)> {
+    let max_up = pods.iter().map(|pod| pod.spine_up(0)).max()?;
+    let needed = ceil(pods.iter().map(|pod| pod.up).sum(), core_radix);
+    let filled = |count: i64| {
+        let fill = |pod: &Pod| {
+            let up = ceil(pod.spine_up(0), count) * count;
+            let down = ceil(pod.leaves.len() as i64 * leaf_up, pod.spines);
+            (down + up <= spine_radix).then(|| Pod {
+                leaves: pod.leaves.clone(),
+                spines: pod.spines,
+                up: up * pod.spines,
+            })
+        };
+        let pods: Vec<Pod> = pods.iter().map(fill).collect::<Option<_>>()?;
+        (pods.iter().map(|pod| pod.up).sum::<i64>() <= count * core_radix)
+            .then_some((pods, Cores { count, blocks: 1 }))
+    };
+    (needed.max(1)..=max_up).filter(|count| max_up % count == 0).find_map(filled)
+}
+
+impl Sizer<'_> {
+    /// Sizes a fabric with two or three tiers.
+    pub(super) fn tiers(&self) -> Result<Sizes, Fault> {
+        let fabric = self.fabric;
+        if fabric.spine.is_none() && !self.is_rail_only() {
+            return Err(Fault::NoModel(Tier::Spine));
+        }
+        let leaves = self.tier_leaves()?;
+        let joined = self.is_joined(leaves.len() as i64)?;
+        let full = self.full_unit();
+        let down = match full {
+            Some((rate, unit)) => u64::from(rate) * unit.max(0) as u64,
+            None => self.max_bandwidth(&leaves),
+        };
+        // With only one uplink, a cable failure disconnects the leaf.
+        let fewest = if fabric.is_infiniband() { 1 } else { 2 };
+        let min_up =
+            if joined { self.trunks_for(down).max(fewest).max(self.locked_uplinks()) } else { 0 };
+        let max_down = full.map_or_else(|| max_leaf_ports(&leaves), |(_, unit)| unit);
+        let max_up = self.uplink_capacity(&leaves, full)? - self.site;
+        if min_up > max_up {
+            return Err(self.leaf_ports_error(max_down, min_up));
+        }
+        let mut sizes =
+            Sizes { leaves, trunk: self.trunk, down, site: self.site, ..Sizes::default() };
+        if joined {
+            self.join(&mut sizes, min_up, max_up)?;
+        }
+        if sizes.up > max_up { Err(self.leaf_ports_error(max_down, sizes.up)) } else { Ok(sizes) }
+    }
+
+    /// Adds spines and, for a three-tier fabric, cores.
+    fn join(&self, sizes: &mut Sizes, min_up: i64, max_up: i64) -> Result<(), Fault> {
+        if self.fabric.topology.is_three_tier() {
+            return self.three_tiers(sizes, min_up);
+        }
+        // A rail-only fabric has one tree per rail. Otherwise all rails share the spines.
+        let trees = if self.is_rail_only() { self.attached.rails.max(1) } else { 1 };
+        let leaves = sizes.leaves.len() as u32;
+        let trees = (0..trees as u32).map(|tree| (tree..leaves).step_by(trees as usize).collect());
+        self.two_tiers(sizes, trees.collect(), min_up, max_up)
+    }
+
+    fn is_rail_only(&self) -> bool {
+        self.fabric.topology.word() == ShapeWord::RailOnly
+    }
+
+    /// Whether the leaves need spines. A rail-only fabric with one unit does not.
+    fn is_joined(&self, leaves: i64) -> Result<bool, Fault> {
+        if !self.is_rail_only() {
+            return Ok(true);
+        }
+        let joined = leaves / self.attached.rails.max(1) > 1;
+        if joined && self.fabric.spine.is_none() { Err(Fault::Islands(leaves)) } else { Ok(joined) }
+    }
+
+    /// Assigns the attached ports to the leaves of a multi-tier fabric.
+    fn tier_leaves(&self) -> Result<Vec<Vec<u32>>, Fault> {
+        let topology = &self.fabric.topology;
+        let unit = topology.unit().filter(|_| topology.rails()).map(|unit| unit as usize);
+        let group = if unit.is_some() {
+            self.attached.rails.max(1) as usize
+        } else {
+            self.leaves_per_host()
+        };
+        let leaves = match self.assign_locked(group, unit)? {
+            Some(assigned) => assigned,
+            None if topology.rails() => self.assign_by_rail(),
+            None => self.assign_in_order(1)?,
+        };
+        let count = leaves.len() as i64;
+        match topology.leaves().filter(|d| *d != count * self.fabric.planes && *d != count) {
+            Some(declared) => Err(Fault::Count(Tier::Leaf, declared, count)),
+            None => Ok(leaves),
+        }
+    }
+
+    /// Returns the port rate and port count per leaf for a full unit. Sizing assumes full units, so
+    /// a missing host only leaves ports empty.
+    fn full_unit(&self) -> Option<(Mbps, i64)> {
+        let topology = &self.fabric.topology;
+        let unit = topology.unit().filter(|_| topology.rails())?;
+        Some((self.attached.ports.first().map_or(self.trunk, |port| port.rate), unit))
+    }
+
+    pub(super) fn leaf_ports_error(&self, down: i64, trunks: i64) -> Fault {
+        let radix = self.leaf_fit(self.trunk).map_or(0, |fit| fit.radix());
+        Fault::LeafPorts { down, up: trunks + self.site, radix, rate: self.trunk }
+    }
+
+    fn spine_fit(&self) -> Result<Fit, Fault> {
+        fit(self.fabric.spine.as_ref().ok_or(Fault::NoModel(Tier::Spine))?, self.trunk)
+    }
+
+    /// Sizes a separate set of spines for each tree of leaves.
+    fn two_tiers(
+        &self,
+        sizes: &mut Sizes,
+        trees: Vec<Vec<u32>>,
+        min_up: i64,
+        max_up: i64,
+    ) -> Result<(), Fault> {
+        let radix = self.spine_fit()?.radix();
+        let leaves = trees.iter().map(|t| t.len() as i64).max().unwrap_or(1);
+        let needed = |up: i64| ceil(leaves * up, radix);
+        let tree_count = trees.len() as i64 * self.fabric.planes;
+        let (up, spines) = match self.fabric.topology.spines() {
+            Some(declared) => {
+                let per_tree = declared / tree_count.max(1);
+                if per_tree < needed(min_up) || per_tree < 1 {
+                    return Err(Fault::Count(Tier::Spine, declared, needed(min_up) * tree_count));
+                }
+                // Each leaf gets the same number of links to every spine.
+                (ceil(min_up, per_tree) * per_tree, per_tree)
+            }
+            None => {
+                let spare =
+                    max_up - ceil(self.fabric.manager.len() as i64, sizes.leaves.len() as i64);
+                // Without another plane or rail, one spine is a single point of failure. The
+                // InfiniBand reference tables do allow it for small fabrics.
+                let alone = !self.fabric.is_infiniband() && leaves > 1 && tree_count == 1;
+                let fewest = match &self.attached.stand {
+                    Some(locked) if locked.spines > 0 => self.locked_spines(),
+                    _ => 1 + i64::from(alone),
+                };
+                let (spines, up) = fewest_spines(min_up..=spare.max(min_up), fewest, needed)
+                    .ok_or(Fault::TooManyLeaves(leaves, radix))?;
+                (up, spines)
+            }
+        };
+        if leaves * (up / spines) > radix {
+            return Err(Fault::TooManyLeaves(leaves, radix));
+        }
+        sizes.up = up;
+        sizes.pods = trees.into_iter().map(|leaves| Pod { leaves, spines, up: 0 }).collect();
+        Ok(())
+    }
+
+    /// Sizes the pods and the cores that connect them.
+    fn three_tiers(&self, sizes: &mut Sizes, up: i64) -> Result<(), Fault> {
+        let topology = &self.fabric.topology;
+        let radix = self.spine_fit()?.radix();
+        let core_fit =
+            fit(self.fabric.core.as_ref().ok_or(Fault::NoModel(Tier::Core))?, self.trunk)?;
+        // Use as many downlinks as possible while leaving enough ports for the uplinks.
+        let down = (1..=radix)
+            .rev()
+            .find(|down| down + self.spine_up(*down) <= radix)
+            .ok_or(Fault::UpperPorts(Tier::Spine, self.spine_up(1).saturating_add(1), radix))?;
+        sizes.pods = self.pods(sizes.leaves.len() as i64, up, down)?;
+        if let Some(declared) = topology.spines() {
+            let planned = sizes.count(Tier::Spine) * self.fabric.planes;
+            if declared != planned {
+                return Err(Fault::Count(Tier::Spine, declared, planned));
+            }
+        }
+        sizes.up = up;
+        let mut cores = self.cores(&sizes.pods, core_fit.radix())?;
+        if cores.blocks == 0
+            && topology.cores().is_none()
+            && let Some((pods, even)) = balance_uplinks(&sizes.pods, up, radix, core_fit.radix())
+        {
+            (sizes.pods, cores) = (pods, even);
+        }
+        sizes.cores = Some(cores);
+        Ok(())
+    }
+
+    /// Returns the number of uplinks for a spine with `down` downlinks.
+    pub(super) fn spine_up(&self, down: i64) -> i64 {
+        let tree = self.fabric.topology.fat_tree();
+        let taper = tree.map_or(Rational::from_integer(1), |tree| tree.taper.value);
+        ceil_ratio(down.max(0) as u64, taper).max(1)
+    }
+
+    /// Splits `count` leaves into pods, given `up` uplinks per leaf and `down` downlinks per spine.
+    fn pods(&self, count: i64, up: i64, down: i64) -> Result<Vec<Pod>, Fault> {
+        let topology = &self.fabric.topology;
+        let group = if topology.rails() { self.attached.rails.max(1) } else { 1 };
+        let max_leaves = down / group * group;
+        let pod = topology.fat_tree().and_then(|tree| tree.pod).unwrap_or(max_leaves);
+        if pod > down || pod < 1 || pod % group != 0 {
+            return Err(Fault::Pod(pod, down, group));
+        }
+        let exact =
+            |leaves: &i64| (leaves * up) % down == 0 && up % (leaves * up / down).max(1) == 0;
+        let mut pods = Vec::new();
+        let mut first = 0;
+        while first < count {
+            let left = count - first;
+            // Split the remaining leaves so that their uplinks spread evenly over full spines.
+            let leaves = if left >= pod {
+                pod
+            } else {
+                (1..=left / group).rev().map(|n| n * group).find(exact).unwrap_or(left)
+            };
+            let short = Fault::UpperPorts(Tier::Spine, leaves, down);
+            let spines = even(up, ceil(leaves * up, down)).ok_or(short)?;
+            pods.push(Pod {
+                leaves: (first as u32..(first + leaves) as u32).collect(),
+                spines,
+                up: spines * self.spine_up(leaves * up / spines),
+            });
+            first += leaves;
+        }
+        Ok(pods)
+    }
+
+    /// Sizes the core tier. Uses evenly connected blocks if they need no extra cores, or if each
+    /// spine can reach every core.
+    fn cores(&self, pods: &[Pod], radix: i64) -> Result<Cores, Fault> {
+        let links: i64 = pods.iter().map(|p| p.up).sum();
+        let needed = ceil(links, radix);
+        let up = pods.iter().map(|p| p.spine_up(0)).max().unwrap_or(1);
+        if let Some(declared) = self.fabric.topology.cores() {
+            let per_plane = declared / self.fabric.planes.max(1);
+            if per_plane < needed {
+                return Err(Fault::Count(Tier::Core, declared, needed * self.fabric.planes));
+            }
+            let all_even = pods.iter().all(|p| p.spine_up(0) % per_plane == 0);
+            return Ok(Cores { count: per_plane, blocks: i64::from(all_even) });
+        }
+        let alike = pods.iter().all(|p| p.spine_up(0) == up);
+        let common = pods.iter().fold(0, |a, p| gcd(a, p.spines));
+        // With fewer blocks, each spine reaches more cores.
+        let blocks = (1..=common)
+            .filter(|b| alike && common % b == 0)
+            .filter_map(|b| Some((even(up, ceil(links / b, radix))? * b, b)));
+        match blocks.min() {
+            Some((count, blocks)) if count == needed || needed <= up => Ok(Cores { count, blocks }),
+            _ => Ok(Cores { count: needed, blocks: 0 }),
+        }
+    }
+
+    /// Sizes a Dragonfly+ fabric. Each spine uses half of its ports for the leaves of its group and
+    /// half for the spines of other groups. Every two groups share the same number of links.
+    /// Source: Shpiner et al., "Dragonfly+: Low Cost Topology for Scaling Datacenters", HiPINEB
+    /// 2017.
+    pub(super) fn dragonfly(&self, groups: i64) -> Result<Sizes, Fault> {
+        if !(2..=MAX_LEAVES).contains(&groups) {
+            return Err(Fault::Groups { groups, leaves: 0, most: 0 });
+        }
+        let below = self.spine_fit()?.radix() / 2;
+        let leaves = self.group_leaves(groups)?;
+        let per_group = leaves.len() as i64 / groups;
+        let down = self.max_bandwidth(&leaves);
+        let min_up = self.trunks_for(down).max(1).max(self.locked_uplinks());
+        let max_up = self.uplink_capacity(&leaves, None)? - self.site;
+        let needed = |up: i64| ceil(per_group * up, below);
+        let (spines, up) = fewest_spines(min_up..=max_up.max(min_up), self.locked_spines(), needed)
+            .ok_or(Fault::Groups { groups, leaves: per_group, most: below })?;
+        // Provide the same bandwidth between groups as within a group.
+        let between_groups = per_group * up / (groups - 1);
+        if between_groups == 0 {
+            return Err(Fault::Groups { groups, leaves: per_group, most: below });
+        }
+        let pod = |leaves| Pod { leaves, spines, up: between_groups * (groups - 1) };
+        Ok(Sizes {
+            leaves,
+            trunk: self.trunk,
+            down,
+            up,
+            site: self.site,
+            pods: self.groups(groups as usize, per_group as usize).into_iter().map(pod).collect(),
+            between_groups,
+            ..Sizes::default()
+        })
+    }
+
+    /// Assigns ports to leaves that can be split into `groups` equal groups.
+    fn group_leaves(&self, groups: i64) -> Result<Vec<Vec<u32>>, Fault> {
+        let Some(mut leaves) = self.assign_locked(self.leaves_per_host(), None)? else {
+            return self.assign_in_order(groups);
+        };
+        let pods = self.attached.stand.iter().flat_map(|locked| &locked.pods);
+        let min_leaves = pods.filter(|pod| **pod == 0).count() * groups as usize;
+        let count =
+            leaves.len().max(min_leaves).next_multiple_of(self.leaves_per_host() * groups as usize);
+        leaves.resize(count, Vec::new());
+        Ok(leaves)
+    }
+}

@@ -1,0 +1,154 @@
+//! Determines which links carry traffic under the generated switch configuration.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use petgraph::unionfind::UnionFind;
+
+use super::bonds::has_bonds;
+use super::ports::bytes;
+use super::{End, Tier, Topology};
+use crate::language::design::{Design, FabricId, FabricWord, HostId, Redundancy};
+use crate::plan::topology::fabric::SwitchId;
+use crate::support::base::Rational;
+
+/// The other leaf of an MLAG or EVPN multihoming pair. Hosts see a pair as one LACP partner.
+pub fn lacp_peer(design: &Design, topology: &Topology, leaf: SwitchId) -> Option<SwitchId> {
+    let switch = &topology.switches[leaf];
+    let (fabric, plan) = (&design.fabrics[switch.fabric], &topology.fabrics[switch.fabric]);
+    let other = plan.switches.first.plus((leaf.index() - plan.switches.first.index()) ^ 1);
+    let peer = topology.switches.get(other)?;
+    let are_leaves = switch.tier == Tier::Leaf
+        && peer.tier == Tier::Leaf
+        && peer.fabric == switch.fabric
+        && peer.plane == switch.plane;
+    let is_mlag = fabric.redundancy() == Redundancy::Mlag
+        && fabric.routed().is_none()
+        && plan.leaf_links.contains(&[leaf.min(other), leaf.max(other)]);
+    (are_leaves && (fabric.is_overlaid() || is_mlag)).then_some(other)
+}
+
+/// The first switch of the LACP partner that `switch` is, or is part of.
+pub fn lacp_system(design: &Design, topology: &Topology, switch: SwitchId) -> SwitchId {
+    lacp_peer(design, topology, switch).map_or(switch, |peer| peer.min(switch))
+}
+
+/// The host links that carry no node traffic, as indices into the fabric's links. Without a bond,
+/// only the first port has the node address. A bond uses only the ports of one LACP partner.
+pub fn idle_host_links(
+    design: &Design,
+    topology: &Topology,
+    id: FabricId,
+) -> BTreeMap<usize, HostId> {
+    let (fabric, mut first, mut idle) = (&design.fabrics[id], BTreeMap::new(), BTreeMap::new());
+    let is_bonded = has_bonds(fabric);
+    let addresses_each_port = design.networks.with_ids().any(|(network_id, network)| {
+        network.fabric == id
+            && (network.rail.is_some() || network.is_pairs())
+            && design.node_network() != Some(network_id)
+    });
+    if fabric.word() != FabricWord::Ethernet
+        || fabric.management
+        || addresses_each_port
+        || is_bonded && !fabric.is_configured()
+    {
+        return idle;
+    }
+    for (index, link) in topology.links_of(&topology.fabrics[id]).iter().enumerate() {
+        if let (End::Host(port), End::Switch(leaf, _)) = (link.a, link.b) {
+            let partner =
+                if is_bonded { lacp_system(design, topology, leaf).index() } else { index };
+            if *first.entry(port.host).or_insert(partner) != partner {
+                idle.insert(index, port.host);
+            }
+        }
+    }
+    idle
+}
+
+/// The number of parallel links between two switches, and their rate.
+fn bundles(topology: &Topology, id: FabricId) -> BTreeMap<[SwitchId; 2], (u64, u64)> {
+    let mut bundles = BTreeMap::new();
+    for link in topology.links_of(&topology.fabrics[id]) {
+        if let (End::Switch(a, _), End::Switch(b, _)) = (link.a, link.b) {
+            bundles.entry([a.min(b), a.max(b)]).or_insert((0, u64::from(link.rate))).0 += 1;
+        }
+    }
+    bundles
+}
+
+/// The groups of switches that are cabled to each other. On InfiniBand, each group is a subnet.
+pub fn components(topology: &Topology, id: FabricId) -> Vec<Vec<SwitchId>> {
+    let mut sets = UnionFind::new(topology.switches.len());
+    for link in topology.links_of(&topology.fabrics[id]) {
+        if let (End::Switch(a, _), End::Switch(b, _)) = (link.a, link.b) {
+            sets.union(a.index(), b.index());
+        }
+    }
+    let mut groups: BTreeMap<usize, Vec<SwitchId>> = BTreeMap::new();
+    for switch in topology.fabrics[id].switches {
+        groups.entry(sets.find(switch.index())).or_default().push(switch);
+    }
+    groups.into_values().collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+/// Reduces the reported bandwidth of a fabric to that of the links that forward.
+pub(super) fn discount_idle_links(design: &Design, topology: &mut Topology, id: FabricId) {
+    let fabric = &design.fabrics[id];
+    if fabric.is_configured() && fabric.routed().is_none() {
+        apply_spanning_tree(design, topology, id);
+    }
+    let links = topology.links_of(&topology.fabrics[id]);
+    let idle: u64 = idle_host_links(design, topology, id)
+        .keys()
+        .map(|index| u64::from(links[*index].rate))
+        .sum();
+    let plan = &mut topology.fabrics[id];
+    if idle > 0 && plan.injection > bytes(idle) {
+        plan.injection -= bytes(idle);
+        plan.bisection = plan.bisection.map(|bisection| bisection.min(plan.injection));
+    }
+}
+
+/// Spanning tree leaves each switch one path to the root: one bond, or one link without bonds.
+fn apply_spanning_tree(design: &Design, topology: &mut Topology, id: FabricId) {
+    let bundles = bundles(topology, id);
+    let tiers = |ends: &[SwitchId; 2]| ends.map(|end| topology.switches[end].tier);
+    let leaf_links =
+        bundles.keys().filter(|ends| tiers(ends) == [Tier::Leaf; 2]).copied().collect();
+    topology.fabrics[id].leaf_links = leaf_links;
+
+    let (mut sets, mut blocked) = (UnionFind::new(topology.switches.len()), 0);
+    // For each leaf: the rate of all its uplinks, and the rate of the uplinks that forward.
+    let mut uplinks: BTreeMap<SwitchId, (u64, u64)> = BTreeMap::new();
+    let mut above = 0;
+    for (&[a, b], &(links, rate)) in &bundles {
+        let is_bonded =
+            design.fabrics[id].has_routed_defaults || lacp_peer(design, topology, a) == Some(b);
+        let active = if is_bonded { links } else { 1 };
+        blocked += if sets.union(a.index(), b.index()) { links - active } else { links };
+        let leaves = Vec::from_iter(
+            [a, b].into_iter().filter(|end| topology.switches[*end].tier == Tier::Leaf),
+        );
+        if leaves.is_empty() {
+            above = above.max(2 * active * rate);
+        }
+        for leaf in leaves {
+            let (all, forwarding) = uplinks.entry(leaf).or_default();
+            (*all, *forwarding) = (*all + links * rate, (*forwarding).max(active * rate));
+        }
+    }
+    let plan = &mut topology.fabrics[id];
+    plan.blocked_links = blocked;
+    let (all, forwarding) =
+        uplinks.values().fold((0, 0), |sum, leaf| (sum.0 + leaf.0, sum.1 + leaf.1));
+    // A fabric without a ratio is a leaf pair whose hosts do not depend on the links between them.
+    if let Some(ratio) = plan.ratio.filter(|_| blocked > 0 && forwarding > 0) {
+        plan.ratio = Some(ratio * Rational::new(all.into(), forwarding.into()));
+        let limit = if above > 0 {
+            forwarding.min(above * design.fabrics[id].planes as u64)
+        } else {
+            forwarding
+        };
+        plan.bisection = plan.bisection.map(|bisection| bisection.min(bytes(limit)));
+    }
+}

@@ -1,0 +1,433 @@
+//! The path from a host to a storage, and what a storage still provides after a failure.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+use super::{Attachment, Graph, Island, most_common};
+use crate::language::design::drivers::Transport;
+use crate::language::design::{
+    Ceph, Design, DeviceKind, Existing, FabricId, FabricWord, FailureDomain, HostId, NetworkId,
+    PartKind, Storage, StoragePart,
+};
+use crate::plan::topology::racks::zone_of;
+use crate::plan::topology::storage::{domain_of, monitor_domain};
+
+/// Where a storage is, and how its clients connect.
+pub(crate) struct Server<'a> {
+    pub storage: &'a Storage,
+    /// The hosts of the design that serve the data.
+    pub hosts: Vec<HostId>,
+    /// The declared network, or the network that contains the address.
+    pub network: Option<NetworkId>,
+    address: Option<IpAddr>,
+    /// The transports that the client tries, in order.
+    transports: &'static [Transport],
+}
+
+/// The interface and transport with which a host reaches a storage.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Approach {
+    /// `None` if the data is on the host itself, or if the design has no network for the host.
+    pub via: Option<Attachment>,
+    pub transport: Transport,
+    /// Whether the path crosses a router.
+    pub is_routed: bool,
+}
+
+/// Why a host has no path to a storage or an address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Gap {
+    /// The host is not on this network, and no router leads to it.
+    NoPort(NetworkId),
+    /// The host's network has no router.
+    NoRouter(NetworkId),
+    /// The address is outside the network that must carry the traffic.
+    OtherSubnet(IpAddr, NetworkId),
+    /// The host's interface on this fabric has no RDMA, or the host has no interface.
+    NoRdma(Option<FabricId>),
+    /// The host has RDMA ports on this fabric, but no address on them.
+    NoRdmaAddress(FabricId),
+}
+
+const USE_RDMA_FABRIC: &str = "give the storage an address on an `infiniband` or `roce` fabric of \
+    the host, or use TCP (`@tcp` for Lustre)";
+
+fn given_to_pods(host: &str, network: &str, is_infiniband: bool) -> (String, String) {
+    let reason = format!(
+        "host `{host}` has no address of its own on network `{network}`, because the \
+        pool's `rdma` gives these ports to the pods"
+    );
+    let mut help = "connect the storage through other NICs, on a fabric of its own".to_owned();
+    if is_infiniband {
+        help += ", or use `rdma : shared` in the pool and a network without `rail`";
+    }
+    (reason, help)
+}
+
+impl Gap {
+    /// The missing attachment, and how to add it.
+    pub fn describe(self, design: &Design, host: HostId) -> (String, String) {
+        let name = &design.hosts[host].name;
+        match self {
+            Self::NoPort(id) => {
+                let network = &design.networks[id];
+                let (fabric, own) = (&design.fabrics[network.fabric], network.written_name());
+                let has_port = fabric.attach.iter().any(|port| port.host == host);
+                let (reason, help) = match has_port {
+                    _ if fabric.management => (
+                        format!("network `{own}` connects only the BMC of host `{name}`"),
+                        "move the server to a network that the hosts use".into(),
+                    ),
+                    true => return given_to_pods(name, own, fabric.is_infiniband()),
+                    false => (
+                        format!(
+                            "host `{name}` has no port on fabric `{}`, which carries network \
+                            `{own}`",
+                            fabric.name
+                        ),
+                        format!("add a port of the host to `attach` of fabric `{}`", fabric.name),
+                    ),
+                };
+                match network.gateway {
+                    Some(_) => (reason, help),
+                    None => (reason, format!("{help}, or set `gateway` if a router leads there")),
+                }
+            }
+            Self::NoRouter(id) => {
+                let network = design.networks[id].written_name();
+                let reason = format!("network `{network}` of host `{name}` has no router");
+                (reason, format!("set `gateway` on network `{network}`"))
+            }
+            Self::OtherSubnet(address, id) => {
+                let network = &design.networks[id];
+                let (own, cidr) = (network.written_name(), network.cidr);
+                let reason = format!("its address {address} is outside network `{own}` ({cidr})");
+                (reason, "correct the address, or declare the network that contains it".into())
+            }
+            Self::NoRdma(fabric) => (
+                match fabric.map(|fabric| &design.fabrics[fabric].name) {
+                    Some(fabric) => format!(
+                        "it needs RDMA, but host `{name}` has no RDMA NIC on fabric `{fabric}`"
+                    ),
+                    None => format!("it needs RDMA, but host `{name}` is on no RDMA fabric"),
+                },
+                USE_RDMA_FABRIC.into(),
+            ),
+            Self::NoRdmaAddress(fabric) => (
+                format!(
+                    "it needs RDMA, but host `{name}` has no address of its own on fabric `{}`",
+                    design.fabrics[fabric].name
+                ),
+                "declare a `network` on an RDMA fabric whose ports the pods do not own, and \
+                set it as the storage's `network`"
+                    .into(),
+            ),
+        }
+    }
+}
+
+/// The hosts of a storage after a failure.
+pub(crate) struct Health {
+    /// The hosts that have failed or are cut off from the largest group.
+    pub missing: Vec<HostId>,
+    /// The island of the largest group, on the network of the clients.
+    island: Option<Island>,
+    /// Whether that group has the default route that replies to other subnets need.
+    has_route: bool,
+}
+
+/// How much redundancy data has left. Where the placement of data is unknown, it is the worst case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Durability {
+    Intact,
+    Reduced,
+    /// Data is lost unless the failed hosts return.
+    Lost,
+    /// The data is on equipment outside the design.
+    NotChecked,
+}
+
+impl<'a> Graph<'a> {
+    pub fn server(&self, storage: &'a Storage) -> Server<'a> {
+        let (design, address) = (self.design, storage.address());
+        let hosts = match storage.longhorn() {
+            Some(longhorn) => longhorn.hosts.clone(),
+            // Lustre fails over between the servers that its address lists.
+            None if storage
+                .file_server()
+                .is_some_and(|own| own.server.matches('@').count() > 1) =>
+            {
+                Vec::new()
+            }
+            None if storage.hosts().is_empty() => {
+                Vec::from_iter(self.topology.host_of_server(design, storage))
+            }
+            None => storage.hosts().to_vec(),
+        };
+        let of_host = || {
+            let host =
+                *hosts.first().filter(|_| address.is_none() && storage.hosts().is_empty())?;
+            let mut own = self.topology.addresses_of_host(host).map(|address| address.network);
+            let only = own.find(|network| self.attachment(host, *network).is_some());
+            only.filter(|_| self.node_attachment(host).is_none())
+        };
+        let containing = address.and_then(|address| design.network_of(address)).or_else(of_host);
+        // Longhorn uses the pod network.
+        let network = storage.network().or(containing).filter(|_| storage.longhorn().is_none());
+        Server { storage, hosts, network, address, transports: storage.transports() }
+    }
+
+    /// Whether the design assigns the hosts' addresses. If not, a missing address proves nothing.
+    fn assigns_addresses(&self) -> bool {
+        let cluster = &self.design.cluster;
+        !cluster.has(Existing::Kubernetes) && !cluster.distribution.is_cloud()
+    }
+
+    /// Whether the NIC and the fabric of an interface can carry RDMA. RoCE also runs on Ethernet
+    /// switches that the design does not configure for it.
+    fn has_rdma(&self, host: HostId, via: Attachment) -> bool {
+        let devices = &self.design.hosts[host].system.devices;
+        let port = self.topology.ports_of_host(via.fabric, host).first();
+        self.design.fabrics[via.fabric].word() != FabricWord::Ethernet
+            || port.is_some_and(|port| {
+                matches!(&devices[usize::from(port.device)].kind,
+                    DeviceKind::Nic(nic) if nic.has_rdma())
+            })
+    }
+
+    /// The interface with which a host reaches a network, and whether it uses a router.
+    pub fn route_to(
+        &self,
+        host: HostId,
+        network: NetworkId,
+    ) -> Result<(Option<Attachment>, bool), Gap> {
+        let fabric = self.design.networks[network].fabric;
+        let has_port = !self.topology.ports_of_host(fabric, host).is_empty();
+        match self.attachment(host, network) {
+            Some(via) => Ok((Some(via), false)),
+            None if has_port && !self.assigns_addresses() => {
+                Ok((Some(Attachment { fabric, network: None }), false))
+            }
+            None if self.design.networks[network].gateway.is_some() => {
+                Ok((self.default_route(host)?, true))
+            }
+            None => Err(Gap::NoPort(network)),
+        }
+    }
+
+    fn default_route(&self, host: HostId) -> Result<Option<Attachment>, Gap> {
+        let via = self.node_attachment(host);
+        let lacks_router = |id: &NetworkId| {
+            let network = &self.design.networks[*id];
+            self.assigns_addresses()
+                && network.gateway.is_none()
+                && network.addresses == crate::language::design::Addressing::Static
+        };
+        via.and_then(|via| via.network)
+            .filter(lacks_router)
+            .map_or(Ok(via), |id| Err(Gap::NoRouter(id)))
+    }
+
+    /// How a host reaches a storage while nothing has failed.
+    pub fn approach(&self, host: HostId, server: &Server) -> Result<Approach, Gap> {
+        let is_own = server.storage.file_server().is_some() && server.hosts == [host];
+        let mut result =
+            Ok(Approach { via: None, transport: server.transports[0], is_routed: false });
+        for transport in server.transports.iter().filter(|_| !is_own) {
+            result = match transport {
+                Transport::Nvme | Transport::Directory => break,
+                Transport::Tcp => self.over_tcp(host, server),
+                Transport::Rdma => self.over_rdma(host, server),
+            }
+            .map(|(via, is_routed)| Approach { via, transport: *transport, is_routed });
+            if result.is_ok() {
+                break;
+            }
+        }
+        result
+    }
+
+    fn over_tcp(&self, host: HostId, server: &Server) -> Result<(Option<Attachment>, bool), Gap> {
+        let Some(network) = server.network else {
+            return match server.address {
+                Some(address) => {
+                    let via = self.default_route(host)?;
+                    let is_other_family = |id: &NetworkId| {
+                        self.design.networks[*id].cidr.addr().is_ipv4() != address.is_ipv4()
+                    };
+                    let own = via.and_then(|via| via.network).filter(|_| self.assigns_addresses());
+                    match own.filter(is_other_family) {
+                        Some(network) => Err(Gap::OtherSubnet(address, network)),
+                        None => Ok((via, true)),
+                    }
+                }
+                None => Ok((self.node_attachment(host), false)),
+            };
+        };
+        let (via, is_routed) = self.route_to(host, network)?;
+        match server.address.filter(|ip| !self.design.networks[network].cidr.contains(ip)) {
+            None => Ok((via, is_routed)),
+            // Only the node network has a route to other subnets.
+            Some(_) if via == self.node_attachment(host) => Ok((self.default_route(host)?, true)),
+            Some(address) => Err(Gap::OtherSubnet(address, network)),
+        }
+    }
+
+    fn over_rdma(&self, host: HostId, server: &Server) -> Result<(Option<Attachment>, bool), Gap> {
+        let design = self.design;
+        let is_training = |via: &Attachment| design.fabrics[via.fabric].is_training();
+        let over_ip = self.over_tcp(host, server);
+        if let Ok((Some(via), is_routed)) = over_ip {
+            // RDMA does not cross a router between Ethernet and InfiniBand.
+            let mut fabrics = server.network.map(|id| design.networks[id].fabric).into_iter();
+            let is_blocked = is_routed && fabrics.any(|id| design.fabrics[id].is_infiniband());
+            let is_given = server.network.is_some() || server.address.is_some();
+            match server.network {
+                Some(network) if is_blocked => return Err(Gap::NoPort(network)),
+                _ if is_given && self.has_rdma(host, via) => return over_ip,
+                Some(_) => return Err(Gap::NoRdma(Some(via.fabric))),
+                None => {}
+            }
+        } else if server.network.is_some() {
+            return over_ip;
+        }
+        let networks = self.topology.addresses_of_host(host).map(|address| address.network);
+        let own = networks.filter_map(|id| self.attachment(host, id)).filter(is_training);
+        // The ports for storage come before those for the pods' collectives.
+        let own = own.min_by_key(|via| via.network.map(|id| design.networks[id].rail.is_some()));
+        let bare =
+            design.fabrics.ids().into_iter().map(|fabric| Attachment { fabric, network: None });
+        let bare = bare.filter(is_training).find(|via| self.has_port(host, via.fabric));
+        let node = self.node_attachment(host);
+        match (own, server.address) {
+            (Some(Attachment { network: Some(id), .. }), Some(ip)) => Err(Gap::OtherSubnet(ip, id)),
+            (Some(via), _) => Ok((Some(via), false)),
+            _ if design.cluster.distribution.is_cloud() => Ok((None, false)),
+            _ => match bare {
+                Some(via) if !self.assigns_addresses() => Ok((Some(via), false)),
+                _ if self.needs_no_infiniband(server, bare)
+                    && node.is_some_and(|via| self.has_rdma(host, via)) =>
+                {
+                    Ok((node, false))
+                }
+                Some(via) => Err(Gap::NoRdmaAddress(via.fabric)),
+                None => Err(Gap::NoRdma(None)),
+            },
+        }
+    }
+
+    /// Lustre's `o2ib` means the host's RDMA fabric if it has one.
+    fn needs_no_infiniband(&self, server: &Server, rdma_fabric: Option<Attachment>) -> bool {
+        rdma_fabric.is_none()
+            || server.storage.word() != crate::language::design::StorageWord::Lustre
+    }
+
+    fn has_port(&self, host: HostId, fabric: FabricId) -> bool {
+        !self.topology.ports_of_host(fabric, host).is_empty()
+    }
+
+    /// The interface on which a storage host serves its clients.
+    pub(super) fn serving(&self, host: HostId, server: &Server) -> Option<Attachment> {
+        match server.network {
+            Some(network) => self.attachment(host, network),
+            None => self.node_attachment(host),
+        }
+    }
+
+    pub fn health(&self, server: &Server) -> Health {
+        let islands = |host: &HostId| {
+            self.design.is_in_service(*host).then_some(())?;
+            let behind =
+                server.storage.ceph().and_then(|c| self.attachment(*host, c.cluster_network));
+            Some((self.island(*host, self.serving(*host, server))?, self.island(*host, behind)?))
+        };
+        let hosts = if server.storage.is_of_one_host() { &[][..] } else { &server.hosts };
+        let all = Vec::from_iter(hosts.iter().map(islands));
+        let largest = most_common(all.iter().flatten().copied()).map(|(islands, _)| islands);
+        let missing = hosts.iter().zip(all).filter(|(_, own)| own.is_none() || *own != largest);
+        let mut remaining = hosts.iter().filter(|host| islands(host) == largest);
+        Health {
+            has_route: hosts.is_empty()
+                || remaining.any(|host| self.node_island(*host) == Some(Island::Site)),
+            missing: missing.map(|(host, _)| *host).collect(),
+            island: if hosts.is_empty() { Some(Island::Site) } else { largest.map(|both| both.0) },
+        }
+    }
+
+    /// Whether a host reaches the remaining hosts of a storage. `None` if it never had a path.
+    pub fn connects(&self, host: HostId, server: &Server, health: &Health) -> Option<bool> {
+        let approach = self.approach(host, server).ok()?;
+        Some(match approach.via {
+            _ if approach.is_routed && !health.has_route => false,
+            Some(via) => self.island_of(host, via).is_some_and(|own| Some(own) == health.island),
+            None => !self.lost.hosts.contains(&host),
+        })
+    }
+
+    /// Whether a part of a shared storage serves I/O, and how durable its data is.
+    pub fn condition(
+        &self,
+        server: &Server,
+        part: Option<usize>,
+        health: &Health,
+    ) -> (bool, Durability) {
+        let missing = &health.missing;
+        let failed =
+            Vec::from_iter(missing.iter().copied().filter(|h| self.lost.hosts.contains(h)));
+        let [is_available, survives] = match (server.storage.ceph(), server.storage.part(part)) {
+            (Some(ceph), Some(part)) => [
+                self.has_monitors(ceph, missing) && self.has_copies(part, missing, 1),
+                self.has_copies(part, &failed, 0),
+            ],
+            _ if server.hosts.is_empty() => return (true, Durability::NotChecked),
+            _ => {
+                let replicas = server.storage.longhorn().map_or(1, |longhorn| longhorn.replicas);
+                let replicas = (replicas as usize).min(server.hosts.len());
+                [missing, &failed].map(|hosts| self.replicas_on(server, replicas, hosts) < replicas)
+            }
+        };
+        let durability = match () {
+            () if !survives => Durability::Lost,
+            () if missing.is_empty() || server.hosts.len() == 1 => Durability::Intact,
+            () => Durability::Reduced,
+        };
+        (is_available, durability)
+    }
+
+    /// The largest number of a volume's replicas that `hosts` can hold. Longhorn fills each zone
+    /// before it uses one again. Source: longhorn.io, "Scheduling".
+    fn replicas_on(&self, server: &Server, replicas: usize, hosts: &[HostId]) -> usize {
+        let zone = |host: &HostId| zone_of(self.design, &self.design.hosts[*host]);
+        let zones = BTreeSet::from_iter(server.hosts.iter().map(zone));
+        let limit = (replicas + 1).saturating_sub(zones.len()).max(1);
+        let in_zone = |name| hosts.iter().filter(|host| zone(host) == name).count().min(limit);
+        zones.into_iter().map(in_zone).sum()
+    }
+
+    /// The number of failure domains that contain any of `hosts`.
+    fn domains(&self, hosts: &[HostId], domain: FailureDomain) -> i64 {
+        let names = hosts.iter().map(|id| domain_of(self.design, &self.design.hosts[*id], domain));
+        BTreeSet::from_iter(names).len() as i64
+    }
+
+    /// Rook chooses the hosts of the monitors, so each missing domain may have had one.
+    fn has_monitors(&self, ceph: &Ceph, missing: &[HostId]) -> bool {
+        let lost = self.domains(missing, monitor_domain(self.design, ceph));
+        (ceph.monitors - lost) * 2 > ceph.monitors
+    }
+
+    /// Whether each object has enough copies without `hosts`. `min_size` needs one `spare` copy
+    /// more than recovery does.
+    fn has_copies(&self, part: &StoragePart, hosts: &[HostId], spare: i64) -> bool {
+        let lost = self.domains(hosts, part.failure_domain);
+        let replicated = |size: i64| size - lost >= if spare > 0 { (size - 1).max(1) } else { 1 };
+        match part.erasure {
+            // The metadata of a file system or object store has three replicas.
+            Some((_, parity)) => {
+                parity - lost >= spare.min(lost) && (part.kind == PartKind::Block || replicated(3))
+            }
+            None => replicated(part.replicas),
+        }
+    }
+}

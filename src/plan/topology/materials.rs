@@ -1,0 +1,180 @@
+//! The bill of materials, grouped by part class.
+
+mod links;
+
+use std::collections::BTreeMap;
+
+use super::Topology;
+use super::fabric::Medium;
+use crate::language::design::parts::ServerParts;
+use crate::language::design::{Design, System};
+use crate::support::base::Table;
+
+/// Part classes, in the order of the bill of materials.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Class {
+    /// Racks by height.
+    Rack,
+    /// Power distribution units.
+    Pdu,
+    /// Servers.
+    System,
+    /// Switches.
+    Switch,
+    /// GPUs included in systems.
+    Gpu,
+    /// NICs included in systems.
+    Nic,
+    /// Physical cables.
+    Cable,
+    /// Transceivers.
+    Transceiver,
+}
+
+impl Class {
+    /// Returns the class name, such as `system`.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Class::Rack => "rack",
+            Class::Pdu => "pdu",
+            Class::System => "system",
+            Class::Switch => "switch",
+            Class::Gpu => "gpu",
+            Class::Nic => "nic",
+            Class::Cable => "cable",
+            Class::Transceiver => "transceiver",
+        }
+    }
+}
+
+/// A line item in the bill of materials.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Material {
+    /// The part class.
+    pub class: Class,
+    /// The product name, or a specification such as `fibre 400G` if no product matches.
+    pub model: String,
+    /// For cables: medium and rate.
+    kind: Option<(Medium, u32)>,
+    /// For cables: length in centimetres.
+    pub length: u32,
+    /// For transceivers: the end that uses the part, `switch` or `host`.
+    pub side: &'static str,
+    /// The part number, if known.
+    pub part: Option<String>,
+    /// The quantity.
+    pub count: usize,
+    /// For servers and switches: the model that the design's own model extends.
+    pub(crate) base: Option<String>,
+    pub(crate) parts: Option<Box<ServerParts>>,
+}
+
+impl Material {
+    fn new(class: Class, model: impl Into<String>, part: Option<&String>) -> Self {
+        Self {
+            class,
+            model: model.into(),
+            kind: None,
+            length: 0,
+            side: "",
+            part: part.cloned(),
+            count: 0,
+            base: None,
+            parts: None,
+        }
+    }
+
+    /// The medium of a cable.
+    pub fn medium(&self) -> Option<Medium> {
+        self.kind.map(|(medium, _)| medium)
+    }
+
+    /// Returns a short description. Cables are described by medium, rate and length.
+    pub fn text(&self) -> String {
+        match self.kind {
+            Some((medium, rate)) => {
+                format!("{} {rate}G {}m", medium.as_str(), f64::from(self.length) / 100.0)
+            }
+            None => self.model.clone(),
+        }
+    }
+}
+
+/// Returns the bill of materials, sorted by class and model.
+pub fn list(design: &Design, topology: &Topology) -> Vec<Material> {
+    let mut bill = Bill::default();
+    racks(design, &mut bill);
+    systems(design, &mut bill);
+    switches(design, topology, &mut bill);
+    links::add(design, topology, &mut bill);
+    bill.lines.into_iter().map(|(line, count)| Material { count, ..line }).collect()
+}
+
+/// Counts the links to the site by their description. The design does not know their far ends.
+pub(crate) fn site_uplinks(design: &Design, topology: &Topology) -> BTreeMap<String, u64> {
+    let mut counts = BTreeMap::new();
+    for (id, fabric) in design.fabrics.with_ids() {
+        for exit in super::graph::site_exits(design, topology, id) {
+            let (rate, switch) =
+                (super::ports::gbps(exit.rate), &topology.switches[exit.leaf].model.name);
+            let text = format!("{rate}G link from {switch} of fabric {} to the site", fabric.name);
+            *counts.entry(text).or_default() += exit.links;
+        }
+    }
+    counts
+}
+
+fn racks(design: &Design, bill: &mut Bill) {
+    for rack in &design.racks {
+        bill.add(Material::new(Class::Rack, format!("{}U", rack.height), None), 1);
+        if rack.pdus > 0 {
+            let line = Material::new(Class::Pdu, "with a management port", None);
+            bill.add(line, rack.pdus as usize);
+        }
+    }
+}
+
+/// Adds systems and their GPUs and NICs.
+fn systems(design: &Design, bill: &mut Bill) {
+    let counts = count_hosts(design);
+    for (system, count) in design.systems.iter().zip(counts).filter(|(_, count)| *count > 0) {
+        let base = Some(system.base.as_ref().unwrap_or(&system.name).clone());
+        let parts = Some(ServerParts::of(system).into());
+        let line = Material::new(Class::System, &system.name, system.product.part.as_ref());
+        bill.add(Material { base, parts, ..line }, count);
+        for (_, gpu) in system.gpus() {
+            bill.add(Material::new(Class::Gpu, &gpu.name, None), count);
+        }
+        for (.., nic) in system.nics() {
+            bill.add(Material::new(Class::Nic, &nic.name, None), count);
+        }
+    }
+}
+
+fn switches(design: &Design, topology: &Topology, bill: &mut Bill) {
+    let planned = topology.switches.iter().map(|switch| &switch.model);
+    for model in planned.chain(design.rack_switches.iter().map(|switch| &switch.model)) {
+        let line = Material::new(Class::Switch, &model.name, model.product.part.as_ref());
+        bill.add(Material { base: model.base.clone(), ..line }, 1);
+    }
+}
+
+/// Counts the hosts of each system, excluding virtual machines.
+fn count_hosts(design: &Design) -> Table<System, usize> {
+    let mut counts = design.systems.map(|_| 0);
+    for host in design.hosts.iter().filter(|host| host.machine.is_none()) {
+        counts[host.system.id] += 1;
+    }
+    counts
+}
+
+#[derive(Default)]
+struct Bill {
+    lines: BTreeMap<Material, usize>,
+}
+
+impl Bill {
+    fn add(&mut self, line: Material, count: usize) {
+        *self.lines.entry(line).or_default() += count;
+    }
+}

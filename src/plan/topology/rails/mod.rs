@@ -1,0 +1,203 @@
+//! The networks that pods attach to on rails: their addresses, routes and object names.
+
+pub(crate) mod blocks;
+mod names;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+use ipnet::IpNet;
+
+use super::Topology;
+use crate::language::design::devices::Ports;
+use crate::language::design::devices::layouts::Rail;
+use crate::language::design::locked_rails::{LockedNetwork, LockedPool, LockedRails};
+use crate::language::design::{Design, Ipam, Network, NetworkId, Pool, PoolId, Rdma};
+use blocks::{Blocks, Demand, Space};
+
+/// The first and the last address of a range.
+pub(crate) type AddressRange = (IpAddr, IpAddr);
+
+#[derive(Debug, Default)]
+pub(crate) struct RailPlan {
+    pub networks: BTreeMap<NetworkId, PodNetwork>,
+    /// The pools whose SR-IOV policies have names that start with the name of the pool.
+    pub prefixed: BTreeSet<PoolId>,
+}
+
+/// A rail network that pods use.
+#[derive(Debug, Default)]
+pub(crate) struct PodNetwork {
+    pub users: Vec<User>,
+    pub demand: Demand,
+    /// The name of the IPPool or CIDRPool.
+    pub address_pool: String,
+    /// The addresses that no pod may get.
+    pub excluded: Vec<AddressRange>,
+    /// The number of addresses that are left for pods.
+    pub free: u128,
+    /// `None` unless nv-ipam divides the subnet between the nodes.
+    pub blocks: Option<Blocks>,
+}
+
+/// A pool on a rail network.
+#[derive(Debug)]
+pub(crate) struct User {
+    pub pool: PoolId,
+    pub mode: Rdma,
+    pub rail: Rail,
+    pub hosts: u128,
+    /// The hosts that are in the lock file.
+    pub deployed_hosts: u128,
+    /// The name of the secondary network.
+    pub attachment: String,
+    /// InfiniBand verbs need no IP address. Pods that share a port therefore go without one if the
+    /// subnet has less than one address per host.
+    pub is_attached: bool,
+}
+
+impl User {
+    /// Pools with the same access to a network share their secondary network.
+    fn access(&self) -> String {
+        match self.mode {
+            Rdma::Shared { .. } => format!("shared.{}", self.rail.identity.interface),
+            mode => mode.word().to_string(),
+        }
+    }
+}
+
+impl PodNetwork {
+    /// The names of the secondary networks, by their keys in the lock file.
+    pub fn attachments(&self, design: &Design) -> BTreeMap<String, String> {
+        let entry =
+            |user: &User| (names::key(design, user, &user.attachment), user.attachment.clone());
+        self.users.iter().map(entry).collect()
+    }
+}
+
+impl RailPlan {
+    /// `topology` must have the addresses of the hosts.
+    pub(super) fn new(design: &Design, topology: &Topology) -> Self {
+        let mut plan = Self::default();
+        for (id, pool) in design.pools.with_ids() {
+            plan.add_users(design, id, pool);
+        }
+        if !plan.networks.is_empty() {
+            let planned = planned_addresses(design, topology);
+            for (id, pods) in &mut plan.networks {
+                assign_addresses(design, &design.networks[*id], &planned, pods);
+            }
+        }
+        names::assign(design, &mut plan);
+        plan
+    }
+
+    fn add_users(&mut self, design: &Design, id: PoolId, pool: &Pool) {
+        let layouts = Ports::each(design, pool).filter(|ports| ports.mode.by_network_operator());
+        for ports in layouts {
+            let deployed = pool.hosts.iter().filter(|host| design.hosts[**host].standing.is_some());
+            let deployed_hosts = deployed.count() as u128;
+
+            for rail in &ports.layout.rails {
+                let Some(network) = rail.network else { continue };
+                let users = &mut self.networks.entry(network).or_default().users;
+                if users.iter().any(|user| user.pool == id) {
+                    continue;
+                }
+                users.push(User {
+                    pool: id,
+                    mode: ports.mode,
+                    rail: rail.clone(),
+                    hosts: pool.hosts.len() as u128,
+                    deployed_hosts,
+                    attachment: String::new(),
+                    is_attached: true,
+                });
+            }
+        }
+    }
+
+    pub fn user(&self, design: &Design, pool: &Pool, network: NetworkId) -> Option<&User> {
+        let users = &self.networks.get(&network)?.users;
+        users.iter().find(|user| design.pools[user.pool].name == pool.name)
+    }
+
+    /// The entries of the lock file.
+    pub fn locked(&self, design: &Design) -> LockedRails {
+        let mut rails = LockedRails::default();
+        for (id, pods) in &self.networks {
+            let entry = LockedNetwork {
+                address_pool: Some(pods.address_pool.clone()),
+                block: pods.blocks.as_ref().map(|blocks| blocks.size),
+                attachments: pods.attachments(design),
+            };
+            rails.networks.insert(design.networks[*id].written_name().to_owned(), entry);
+        }
+
+        for (id, pool) in design.pools.with_ids() {
+            let Some(ports) = Ports::of(design, pool) else { continue };
+            if matches!(ports.mode, Rdma::Efa | Rdma::Gke) {
+                continue;
+            }
+            let system = Some(ports.system().name.clone());
+            let prefixed = ports.mode.functions().map(|_| self.prefixed.contains(&id));
+            rails.pools.insert(pool.name.clone(), LockedPool { system, prefixed });
+        }
+        rails
+    }
+}
+
+/// The addresses of all devices, whether the plan assigns them or the design declares them.
+fn planned_addresses(design: &Design, topology: &Topology) -> Vec<IpAddr> {
+    let assigned = topology.addresses.iter().filter(|address| !address.of_pods);
+    let mut all = Vec::from_iter(assigned.map(|address| address.address));
+    all.extend(design.hosts.iter().flat_map(|host| host.address.values().chain(&host.bmc)));
+    all.extend(design.lists.taken.iter().map(|(_, address)| address));
+    all.extend(design.networks.iter().filter_map(|network| network.gateway));
+    all.extend(super::addresses::endpoint(design));
+    all
+}
+
+fn assign_addresses(design: &Design, network: &Network, planned: &[IpAddr], pods: &mut PodNetwork) {
+    let mut space = Space::new(network, planned);
+    pods.demand = Demand::of(design, &pods.users);
+    pods.free = space.free();
+
+    let locked = blocks::locked_size(design, network, &pods.users);
+    let is_too_small = pods.free < pods.demand.hosts && locked.is_none();
+    if is_too_small && design.fabrics[network.fabric].is_infiniband() {
+        for user in &mut pods.users {
+            user.is_attached = !matches!(user.mode, Rdma::Shared { .. });
+        }
+    }
+
+    let is_used = pods.users.iter().any(|user| user.is_attached);
+    if is_used && network.ipam == Ipam::NvIpam && !network.is_pairs() {
+        pods.blocks = Some(space.divide(pods.demand, locked));
+    }
+    pods.excluded = space.exclusions();
+}
+
+/// The routes through a routed rail: its own subnet, and the other rails of its plane.
+pub(crate) fn routes(design: &Design, network: &Network) -> Vec<IpNet> {
+    let mut rails = Vec::new();
+    for other in design.networks.iter() {
+        let is_same_family = other.cidr.addr().is_ipv4() == network.cidr.addr().is_ipv4();
+        let is_same_plane = other.fabric == network.fabric && other.plane == network.plane;
+        if other.rail.is_some() && is_same_plane && is_same_family {
+            rails.push(other.cidr);
+        }
+    }
+
+    let mut all = IpNet::aggregate(&rails);
+    let Some(own) = all.iter().position(|range| *range == network.cidr.trunc()) else {
+        return [vec![network.cidr], all].concat();
+    };
+
+    // The other ports have a route to this subnet too. Its halves are more specific, so they win.
+    if let (true, Ok(halves)) = (all.len() > 1, all[own].subnets(all[own].prefix_len() + 1)) {
+        all.remove(own);
+        return halves.chain(all).collect();
+    }
+    all
+}

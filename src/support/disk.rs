@@ -1,0 +1,206 @@
+//! Reads and writes user files. Reads accept common encodings and are confined to the project.
+//! Writes are atomic, follow symlinks, and preserve the file's mode and encoding.
+#![allow(clippy::disallowed_methods, reason = "this module implements I/O for user files")]
+
+use std::io::{self, Read as _, Write as _};
+use std::path::{Component, Path, PathBuf};
+
+use crate::support::base::Sources;
+use crate::support::base::text::{self, Form};
+use crate::support::base::workbook;
+
+/// Reads and decodes a text file.
+///
+/// # Errors
+/// Fails if the file cannot be read or decoded. The message starts with the path.
+pub fn read(path: &Path) -> Result<String, String> {
+    let with_path = |reason: String| format!("{}: {reason}", path.display());
+    let bytes = std::fs::read(path).map_err(|e| with_path(e.to_string()))?;
+    text::decode_file(&path.to_string_lossy(), bytes).map(|(text, _)| text).map_err(with_path)
+}
+
+/// Reads at most `limit` bytes.
+pub(crate) fn read_start(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
+    let (file, mut bytes) = (std::fs::File::open(path)?, Vec::new());
+    bytes.reserve(file.metadata()?.len().min(limit).min(1 << 30) as usize);
+    file.take(limit).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// Replaces a file atomically, even if power is lost. Preserves the file's mode, encoding and line
+/// endings.
+///
+/// # Errors
+/// Fails on an I/O error and leaves the file unchanged.
+pub fn replace(path: &Path, text: &str) -> Result<(), String> {
+    // Write to the target so that a symlink is preserved.
+    let target = std::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+    if let Some(folder) = target.parent() {
+        std::fs::create_dir_all(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
+    }
+    let form = detect_encoding(&target);
+    let mode = std::fs::metadata(&target).ok().map(|old| old.permissions());
+    exchange(&target, |file| {
+        if let Some(mode) = mode {
+            file.set_permissions(mode)?;
+        }
+        file.write_all(&form.encode(text))?;
+        file.sync_all()
+    })
+    .map_err(|e| format!("{}: {e}", path.display()))
+}
+
+/// The encoding and line endings of a file, or the defaults for a new file.
+fn detect_encoding(path: &Path) -> Form {
+    let old = std::fs::read(path)
+        .ok()
+        .and_then(|bytes| text::decode_file(&path.to_string_lossy(), bytes).ok());
+    old.map(|(_, form)| form).unwrap_or_default()
+}
+
+/// The path of the temporary file used to replace `target`.
+pub fn temporary(target: &Path) -> PathBuf {
+    let name =
+        target.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
+    target.with_file_name(format!(".{name}.aic-new"))
+}
+
+/// Creates the temporary file of `target` exclusively, so that a link in its place is not followed.
+pub(crate) fn create_temporary(target: &Path) -> io::Result<std::fs::File> {
+    let path = temporary(target);
+    std::fs::File::create_new(&path).or_else(|error| match error.kind() {
+        io::ErrorKind::AlreadyExists => {
+            std::fs::remove_file(&path).and_then(|()| std::fs::File::create_new(&path))
+        }
+        _ => Err(error),
+    })
+}
+
+/// Writes a temporary file next to `target` and renames it to `target`.
+///
+/// # Errors
+/// Fails on an I/O error. The target is unchanged and the temporary file is removed.
+pub fn exchange(
+    target: &Path,
+    write: impl FnOnce(&mut std::fs::File) -> io::Result<()>,
+) -> io::Result<()> {
+    let temporary = temporary(target);
+    let written = create_temporary(target)
+        .and_then(|mut file| write(&mut file))
+        .and_then(|()| std::fs::rename(&temporary, target));
+    if written.is_err() {
+        let _ = std::fs::remove_file(&temporary);
+    }
+    written
+}
+
+/// Reads files only from within a root directory.
+#[derive(Debug, Clone)]
+pub struct Disk {
+    /// The root directory.
+    pub root: PathBuf,
+}
+
+impl Disk {
+    /// Reads a project file. Returns `None` if it does not exist.
+    pub(crate) fn read_text(&self, path: &str) -> Option<Result<String, String>> {
+        let decode = |bytes| text::decode_file(path, bytes).map_err(|why| format!("{path}: {why}"));
+        Some(self.read_bytes(path, u64::MAX)?.and_then(decode).map(|(text, _)| text))
+    }
+
+    fn read_bytes(&self, path: &str, limit: u64) -> Option<Result<Vec<u8>, String>> {
+        let relative = Path::new(path);
+        if relative.components().any(|c| !matches!(c, Component::Normal(_))) {
+            return None;
+        }
+        let file = self.root.join(workbook::split(path).0);
+        let resolved = std::fs::canonicalize(&file).ok()?;
+        if !resolved.starts_with(self.symlink_boundary()) {
+            return Some(Err(format!(
+                "{path} is a link to {}, which is outside the project and its Git repository",
+                resolved.display()
+            )));
+        }
+        Some(read_start(&file, limit).map_err(|reason| format!("{path}: {reason}")))
+    }
+
+    /// The directory that symlinks must stay within: the Git repository, or else the project.
+    fn symlink_boundary(&self) -> PathBuf {
+        let root = std::fs::canonicalize(&self.root).unwrap_or_else(|_| self.root.clone());
+        root.ancestors()
+            .find(|folder| folder.join(".git").exists())
+            .map(Path::to_owned)
+            .unwrap_or(root)
+    }
+}
+
+impl Sources for Disk {
+    fn bytes(&self, path: &str, limit: u64) -> Option<Vec<u8>> {
+        self.read_bytes(path, limit)?.ok()
+    }
+
+    fn list(&self, directory: &str) -> Vec<String> {
+        let entries = std::fs::read_dir(self.root.join(directory)).into_iter().flatten().flatten();
+        entries
+            .flat_map(|entry| {
+                let path = format!("{directory}/{}", entry.file_name().to_string_lossy());
+                if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                    self.list(&path)
+                } else {
+                    vec![path]
+                }
+            })
+            .collect()
+    }
+
+    fn read(&self, path: &str) -> Option<String> {
+        self.read_text(path)?.ok()
+    }
+
+    fn fault(&self, path: &str) -> Option<String> {
+        self.read_text(path)?.err()
+    }
+}
+
+/// Creates a directory and its parents.
+pub(crate) fn create_dir(path: &Path) -> std::io::Result<()> {
+    std::fs::create_dir_all(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    #[cfg(unix)]
+    fn replace_preserves_symlink_and_mode() {
+        use std::os::unix::fs::{PermissionsExt as _, symlink};
+        let dir = tempfile::tempdir().unwrap();
+        let (real, link) = (dir.path().join("real.aic"), dir.path().join("link.aic"));
+        std::fs::write(&real, "old\r\n").unwrap();
+        std::fs::set_permissions(&real, std::fs::Permissions::from_mode(0o600)).unwrap();
+        symlink("real.aic", &link).unwrap();
+        replace(&link, "new\n").unwrap();
+        assert!(link.is_symlink());
+        assert_eq!(std::fs::read(&real).unwrap(), b"new\r\n");
+        assert_eq!(std::fs::metadata(&real).unwrap().permissions().mode() & 0o777, 0o600);
+        assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 2);
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn symlink_outside_project_is_rejected() {
+        let dir = tempfile::tempdir().unwrap();
+        let project = dir.path().join("project");
+        std::fs::create_dir(&project).unwrap();
+        std::fs::write(dir.path().join("secret"), "x").unwrap();
+        std::os::unix::fs::symlink("../secret", project.join("a.aic")).unwrap();
+        let disk = Disk { root: project.clone() };
+        assert_eq!(disk.read("a.aic"), None);
+        assert!(disk.fault("a.aic").unwrap().contains("is a link to"));
+        assert_eq!((disk.read("../secret"), disk.fault("b.aic")), (None, None));
+        // Symlinks within one repository are allowed.
+        std::fs::create_dir(dir.path().join(".git")).unwrap();
+        assert_eq!(disk.read("a.aic").unwrap(), "x");
+    }
+}
