@@ -8,7 +8,7 @@ import replicas
 import scaling
 import schedulers
 
-from runner import main
+from kit.runner import main
 
 GROUPS = {
     "alerts": notifications.TESTS,

@@ -16,7 +16,7 @@ import installation
 import pod_network
 from daemons import STATE, eventually
 
-from runner import sh
+from kit.runner import sh
 
 HOST, PEBBLE = "chat.example.com", "acme.example.com"
 OWN_CA = 'certificate : ca { secret = "house-ca" }'

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import api
 from daemons import STATE
 
-from runner import sh
+from kit.runner import sh
 
 
 class Pair(NamedTuple):

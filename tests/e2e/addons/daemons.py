@@ -6,8 +6,8 @@ import threading
 import time
 from pathlib import Path
 
-from namespaces import wait
-from runner import sh
+from kit.namespaces import wait
+from kit.runner import sh
 
 STATE = Path("/var/tmp")
 

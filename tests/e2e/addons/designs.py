@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from runner import aic
+from kit.runner import aic
 
 DESIGN = Path("cluster.aic")
 HOSTS = """

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from daemons import STATE
 
-from runner import sh
+from kit.runner import sh
 
 REPOSITORIES = STATE / "git"
 

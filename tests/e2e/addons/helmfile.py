@@ -6,7 +6,7 @@ import designs
 import installation
 from daemons import eventually
 
-from runner import sh
+from kit.runner import sh
 
 TRAINING = """workload train : training {
   image = "registry.example.com/train:1", command = ["torchrun", "train.py"]

@@ -20,7 +20,7 @@ from daemons import STATE, eventually
 
 from cluster import control_plane
 from devices import records
-from runner import aic, objects
+from kit.runner import aic, objects
 
 CHARTS = STATE / "charts"
 STACK = "kube-prometheus-stack"

@@ -13,7 +13,7 @@ import daemons
 import yaml
 from daemons import STATE, eventually
 
-from runner import load, objects, sh
+from kit.runner import load, objects, sh
 
 RELEASE = "kube-prometheus-stack"
 PROMETHEUS = "127.0.0.1:9090"

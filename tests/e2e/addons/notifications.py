@@ -18,7 +18,7 @@ from daemons import STATE, eventually
 from servers import Exporter, Receiver
 
 from cluster import control_plane
-from runner import aic, build, sh
+from kit.runner import aic, build, sh
 from workloads import alerts
 
 SLACK = 'alerts { receiver = slack, secret = "hook" }'

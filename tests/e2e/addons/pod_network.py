@@ -9,7 +9,7 @@ import threading
 import api
 from daemons import STATE
 
-from runner import sh
+from kit.runner import sh
 
 # The address at which pods reach the lab's own servers.
 LAB = "10.244.0.1"

@@ -14,7 +14,7 @@ from installation import STACK, pods
 from replicas import HPA
 from servers import Exporter
 
-from runner import sh
+from kit.runner import sh
 
 RUNNING, WAITING = "vllm:num_requests_running", "vllm:num_requests_waiting"
 PENDING = "nv_inference_pending_request_count"

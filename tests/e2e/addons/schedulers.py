@@ -20,7 +20,7 @@ from jobs import ray_dashboard
 from servers import serve
 
 from cluster import restarts
-from runner import aic, load
+from kit.runner import aic, load
 
 DESIGN = Path(__file__).resolve().parents[1] / "controllers/jobs/designs/apply-twice.aic"
 IMAGE = "registry.example.com/app"

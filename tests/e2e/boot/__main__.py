@@ -13,8 +13,8 @@ from pathlib import Path
 import lab
 import verdicts
 
-from namespaces import wait
-from runner import aic, main, sh
+from kit.namespaces import wait
+from kit.runner import aic, main, sh
 from stock import user
 from stock.user import edit, get, play
 

@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from namespaces import wait
-from runner import sh
+from kit.namespaces import wait
+from kit.runner import sh
 from stock import WORK, mirror, user
 
 RUN = Path("/var/tmp/guests")

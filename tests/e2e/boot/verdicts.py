@@ -6,8 +6,8 @@ import json
 import random
 from pathlib import Path
 
-from namespaces import wait
-from runner import sh
+from kit.namespaces import wait
+from kit.runner import sh
 
 RECORD = Path(__file__).resolve().parents[2] / "data/kubelet-verdicts.csv"
 

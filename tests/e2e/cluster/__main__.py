@@ -15,8 +15,8 @@ import pod_security
 import ready_devices
 from control_plane import create, items, kubectl, new
 
-from namespaces import wait
-from runner import EXAMPLES, aic, build, examples, load, main, sh
+from kit.namespaces import wait
+from kit.runner import EXAMPLES, aic, build, examples, load, main, sh
 
 ORDER = [
     "namespaces",

@@ -8,8 +8,8 @@ import time
 from pathlib import Path
 
 from devices import records
-from namespaces import wait
-from runner import sh
+from kit.namespaces import wait
+from kit.runner import sh
 
 
 def kubectl(command, **options):

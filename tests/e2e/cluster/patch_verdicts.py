@@ -12,8 +12,8 @@ import control_plane
 from control_plane import create, kubectl
 from seeded_patches import LEVELS, Case, Json, generate
 
-from namespaces import wait
-from runner import aic, objects
+from kit.namespaces import wait
+from kit.runner import aic, objects
 
 RECORD = Path(__file__).resolve().parents[2] / "data/patch-verdicts.json"
 KINDS = ("Namespace", "ServiceAccount", "PriorityClass", "RuntimeClass", "Deployment")

@@ -3,7 +3,7 @@
 import json
 from pathlib import Path
 
-from runner import build, load, objects, sh
+from kit.runner import build, load, objects, sh
 
 
 def pod(**fields):

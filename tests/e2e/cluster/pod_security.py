@@ -6,8 +6,8 @@ from pathlib import Path
 import control_plane
 from control_plane import create, kubectl, new
 
-from namespaces import wait
-from runner import aic
+from kit.namespaces import wait
+from kit.runner import aic
 
 RESTRICTED = {
     "allowPrivilegeEscalation": False,

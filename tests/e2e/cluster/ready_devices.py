@@ -9,7 +9,7 @@ from pathlib import Path
 import control_plane
 from control_plane import create, kubectl, new
 
-from runner import aic, build
+from kit.runner import aic, build
 
 DESIGN = """use std
 cluster lab { kubernetes = "1.36", maintenance = [gpu[2]] }

@@ -4,7 +4,7 @@ import contextlib
 import time
 
 from cluster.control_plane import items
-from runner import sh
+from kit.runner import sh
 
 # Operators react after the installation has returned.
 QUIET_SECONDS = 20

@@ -24,7 +24,7 @@ import user_rights
 from dra import suite as dra_suite
 from jobs import suite
 
-from runner import EXAMPLES, aic, build, examples, main
+from kit.runner import EXAMPLES, aic, build, examples, main
 
 CASES = Path(__file__).with_name("cases")
 RECORDS = Path(__file__).resolve().parents[2] / "data/kueue-verdicts"

@@ -14,8 +14,8 @@ import nodes
 import yaml
 
 from cluster import control_plane
-from namespaces import wait
-from runner import aic, load, sh
+from kit.namespaces import wait
+from kit.runner import aic, load, sh
 
 PROGRAMS = Path(os.environ["AIC_CONTROLLERS"])
 KUEUE = "kueue.x-k8s.io/v1beta2"

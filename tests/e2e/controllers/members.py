@@ -8,8 +8,8 @@ import api
 import lab
 import predictions
 
-from namespaces import wait
-from runner import load
+from kit.namespaces import wait
+from kit.runner import load
 
 QUEUE = "kueue.x-k8s.io/queue-name"
 PRIORITY = "kueue.x-k8s.io/priority-class"

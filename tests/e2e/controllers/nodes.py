@@ -7,7 +7,7 @@ import api
 
 from cluster import control_plane
 from devices import records
-from runner import sh
+from kit.runner import sh
 
 DRA = "resource.k8s.io/v1"
 CHANNEL = "compute-domain-default-channel.nvidia.com"

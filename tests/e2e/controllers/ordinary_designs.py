@@ -10,8 +10,8 @@ import lab
 import members
 from members import QUEUE, TIME_LIMIT, in_pod, label, merged, running
 
-from namespaces import wait
-from runner import aic, load
+from kit.namespaces import wait
+from kit.runner import aic, load
 
 DESIGNS = sorted(Path(__file__).with_name("ordinary").glob("*.aic"))
 

@@ -10,8 +10,8 @@ from pathlib import Path
 import api
 import lab
 
-from namespaces import wait
-from runner import aic, sh
+from kit.namespaces import wait
+from kit.runner import aic, sh
 
 DESIGN = """use std
 cluster lab { kubernetes = "1.36", distribution = k3s }

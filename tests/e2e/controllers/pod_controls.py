@@ -12,8 +12,8 @@ import nodes
 from members import merged
 
 from cluster import control_plane
-from namespaces import wait
-from runner import EXAMPLES, build, examples, objects
+from kit.namespaces import wait
+from kit.runner import EXAMPLES, build, examples, objects
 
 CONTAINER = {
     "name": "main",

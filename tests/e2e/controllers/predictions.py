@@ -7,7 +7,7 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from runner import aic
+from kit.runner import aic
 
 NEXT_REASON = ". Also, "
 RBAC = "RBAC"

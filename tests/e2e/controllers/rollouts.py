@@ -16,8 +16,8 @@ from security_model import volume
 from user_rights import token_secret
 
 from cluster import control_plane
-from namespaces import wait
-from runner import aic, build, sh
+from kit.namespaces import wait
+from kit.runner import aic, build, sh
 
 RELEASED = Path(__file__).resolve().parents[2] / "released/0.4.0"
 

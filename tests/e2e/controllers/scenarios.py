@@ -6,8 +6,8 @@ from pathlib import Path
 import api
 import lab
 
-from namespaces import wait
-from runner import aic, sh
+from kit.namespaces import wait
+from kit.runner import aic, sh
 
 QUEUE_RULES = {f"AIC{code}" for code in [*range(1001, 1006), 1010, 1012, 1013, *range(1101, 1113)]}
 

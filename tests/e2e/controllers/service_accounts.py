@@ -12,7 +12,7 @@ import yaml
 from members import in_pod, merged
 from rollouts import RELEASED, follow, refused_in
 
-from runner import aic
+from kit.runner import aic
 
 QUEUE = "research"
 RBAC = "rbac.authorization.k8s.io"

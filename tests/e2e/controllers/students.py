@@ -13,8 +13,8 @@ from pathlib import Path
 import api
 import lab
 
-from namespaces import wait
-from runner import aic, build, load, sh
+from kit.namespaces import wait
+from kit.runner import aic, build, load, sh
 
 ISSUER = "https://127.0.0.1:8443"
 HOME = Path("build/users/s01")

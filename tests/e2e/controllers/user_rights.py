@@ -13,8 +13,8 @@ from pod_controls import templates
 from security_model import CLAIM, LOGIN, as_jobset, volume
 
 from cluster import control_plane
-from namespaces import wait
-from runner import aic, build, load
+from kit.namespaces import wait
+from kit.runner import aic, build, load
 
 CONTAINER = {"name": "main", "image": "registry.example.com/own:1"}
 EXPORT = {"server": "nas.test", "path": "/sets"}

@@ -6,6 +6,6 @@ import rdma
 import vip
 from rails import scenarios, training
 
-from runner import main
+from kit.runner import main
 
 main(gpus.TESTS | gpu_installation.TESTS | rdma.TESTS | scenarios.TESTS | training.TESTS | vip.TESTS)

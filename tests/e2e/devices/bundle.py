@@ -4,7 +4,7 @@ import json
 import tempfile
 from pathlib import Path
 
-from runner import aic, objects
+from kit.runner import aic, objects
 
 
 class Bundle:

@@ -15,8 +15,8 @@ from rails.programs import NO_LISTENERS, Program, environment
 
 from cluster import charts, control_plane, restarts
 from controllers import api
-from namespaces import wait
-from runner import aic, objects, sh
+from kit.namespaces import wait
+from kit.runner import aic, objects, sh
 
 # The GPU settings of each pool. Different driver versions need NVIDIADriver objects.
 CASES = {

@@ -7,8 +7,8 @@ from root import Root
 
 from cluster import control_plane
 from controllers import api
-from namespaces import wait
-from runner import sh
+from kit.namespaces import wait
+from kit.runner import sh
 
 NAMESPACE = "gpu-operator"
 LOG = Path("/var/tmp/operator.log")

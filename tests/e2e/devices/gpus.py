@@ -12,7 +12,7 @@ import records
 from bundle import Bundle
 from comparison import Comparison
 
-from runner import EXAMPLES, aic
+from kit.runner import EXAMPLES, aic
 
 
 def example_designs():

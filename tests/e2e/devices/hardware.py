@@ -5,7 +5,7 @@ import re
 import shutil
 from pathlib import Path
 
-from runner import sh
+from kit.runner import sh
 
 VERSION = "580.0.0"
 DRIVER = "/run/nvidia/driver"

@@ -5,7 +5,7 @@ import json
 import re
 from typing import NamedTuple
 
-from runner import EXAMPLES, aic
+from kit.runner import EXAMPLES, aic
 
 PROFILE = re.compile(r'mig "(\S+)" +\{ compute = (\d+), memory = (\d+), starts = (\[.*\]), max = (\d+)')
 

@@ -5,7 +5,7 @@ from gpu_operator import NAMESPACE
 from root import ProgramError, Root
 
 from controllers import api
-from namespaces import wait
+from kit.namespaces import wait
 
 NFD_LABELS = {
     "feature.node.kubernetes.io/pci-10de.present": "true",

@@ -25,7 +25,7 @@ import shutil
 from functools import partial
 from pathlib import Path
 
-from runner import build, load, objects, sh
+from kit.runner import build, load, objects, sh
 
 POD_ADDRESS = "192.0.2.2/24"
 RAIL = "rail0"

@@ -4,7 +4,7 @@ import hashlib
 import json
 import re
 
-from runner import EXAMPLES
+from kit.runner import EXAMPLES
 
 REPOSITORY = EXAMPLES.parent
 DIRECTORY = "tests/data/device-results"

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from runner import sh
+from kit.runner import sh
 
 ENVIRONMENT = {"PATH": "/mocks:/programs:/containerd:/usr/bin:/usr/sbin", "HOME": "/", "KUBECONFIG": "/kubeconfig"}
 

@@ -15,8 +15,8 @@ from rails.project import DESIGN, Project, use_case
 from rails.server import links
 
 from cluster import control_plane
-from namespaces import inside, wait
-from runner import aic, load, sh
+from kit.namespaces import inside, wait
+from kit.runner import aic, load, sh
 
 API_PORT = 6443
 MANIFEST = "/etc/kubernetes/aic/kube-vip.yaml"

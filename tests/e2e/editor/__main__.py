@@ -7,7 +7,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from runner import main, sh
+from kit.runner import main, sh
 
 HERE = Path(__file__).resolve().parent
 REPOSITORY = HERE.parents[2]

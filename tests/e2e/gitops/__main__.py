@@ -8,7 +8,7 @@ import checkpoint
 import pushes
 from delivery import CONTROLLERS
 
-from runner import main
+from kit.runner import main
 
 TESTS = {"no-charts": cases.no_charts, "first-sync": cases.first_sync, "jobs": cases.jobs, "pushes": pushes.test}
 FLUX_TESTS = {"autoscale": autoscale.test, "checkpoint": checkpoint.test}

@@ -7,7 +7,7 @@ import git_server
 import objects
 import programs
 
-from runner import sh
+from kit.runner import sh
 
 NAMESPACE = "argocd"
 ARGO = "argoproj.io/v1alpha1"

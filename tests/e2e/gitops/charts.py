@@ -7,7 +7,7 @@ import api
 import lab
 from programs import STATE
 
-from runner import sh
+from kit.runner import sh
 
 DIRECTORY = STATE / "charts"
 # The ConfigMap with a release's values has this label.

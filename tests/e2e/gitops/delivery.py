@@ -17,7 +17,7 @@ import programs
 import readme
 import stand_ins
 
-from runner import aic, sh
+from kit.runner import aic, sh
 
 DESIGNS = Path(__file__).with_name("designs")
 DESIGN = Path("cluster.aic")

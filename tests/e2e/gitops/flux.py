@@ -12,7 +12,7 @@ import git_server
 import programs
 from stand_ins import conditions, set_status
 
-from runner import sh
+from kit.runner import sh
 
 NAMESPACE = "flux-system"
 SOURCE = "source.toolkit.fluxcd.io/v1"

@@ -16,7 +16,7 @@ import yaml
 from charts import compact_crd
 from programs import STATE, SUPPLIED
 
-from runner import objects, sh
+from kit.runner import objects, sh
 
 HOST = "git.example.com"
 URL = f"https://{HOST}/cluster.git"

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import api
 
-from runner import load, sh
+from kit.runner import load, sh
 
 JOBS = {"Job", "JobSet", "TrainJob"}
 DATA = {"Namespace", "CustomResourceDefinition", "PersistentVolumeClaim", "PersistentVolume", "Node"}

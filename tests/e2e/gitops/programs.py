@@ -11,8 +11,8 @@ from pathlib import Path
 import api
 import yaml
 
-from namespaces import wait
-from runner import objects, sh
+from kit.namespaces import wait
+from kit.runner import objects, sh
 
 SUPPLIED = Path(os.environ["AIC_GITOPS"])
 MOCKS = Path(__file__).with_name("mocks")

@@ -11,7 +11,7 @@ import stand_ins
 import user
 from delivery import Delivery, eventually
 
-from runner import aic, sh
+from kit.runner import aic, sh
 
 LOCK = Path("cluster.lock")
 BAD_IMAGE = "object.spec.template.spec.containers[0].image.endsWith(':refused')"

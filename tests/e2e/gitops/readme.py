@@ -6,7 +6,7 @@ from pathlib import Path
 import flux
 import git_server
 
-from runner import sh
+from kit.runner import sh
 
 
 def follow(delivery):

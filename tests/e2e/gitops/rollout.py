@@ -5,7 +5,7 @@ import subprocess
 
 from programs import STATE
 
-from runner import aic
+from kit.runner import aic
 
 QUESTION = "[y/N] "
 

@@ -12,7 +12,7 @@ import yaml
 
 from cluster import control_plane
 from devices import records
-from runner import load, sh
+from kit.runner import load, sh
 
 GATEWAY = "gateway.networking.k8s.io/v1"
 GPU_POLICY = ("nvidia.com/v1", "ClusterPolicy")

@@ -7,7 +7,7 @@ import stand_ins
 from delivery import eventually
 from lab import ADMISSION
 
-from runner import sh
+from kit.runner import sh
 
 REFUSED = "refused by the lab"
 

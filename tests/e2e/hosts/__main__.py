@@ -14,7 +14,7 @@ import states
 import topology
 import traffic
 
-from runner import main
+from kit.runner import main
 
 TESTS = clusters.TESTS | states.TESTS | infiniband.TESTS | topology.TESTS | operations.TESTS | traffic.TESTS
 TESTS |= chat.TESTS | rollouts.TESTS

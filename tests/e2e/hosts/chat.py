@@ -10,8 +10,8 @@ import dataplane
 import lab
 import operators
 
-from namespaces import wait
-from runner import build, sh
+from kit.namespaces import wait
+from kit.runner import build, sh
 from stock import applications, mirror, vllm_image
 from stock.user import get, play
 

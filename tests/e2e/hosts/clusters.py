@@ -10,8 +10,8 @@ from pathlib import Path
 import lab
 import operators
 
-from namespaces import wait
-from runner import aic, sh
+from kit.namespaces import wait
+from kit.runner import aic, sh
 from stock import mirror
 from stock.user import edit, get, play
 

@@ -8,8 +8,8 @@ import lab
 import operators
 from operators import api
 
-from namespaces import wait
-from runner import sh
+from kit.namespaces import wait
+from kit.runner import sh
 from stock import applications
 from stock.user import HOME
 

@@ -10,7 +10,7 @@ import lab
 import yaml
 from states import configure, stops
 
-from runner import aic, load, sh
+from kit.runner import aic, load, sh
 from stock.user import edit, play
 
 RULES = "/etc/udev/rules.d/70-aic-infiniband.rules"

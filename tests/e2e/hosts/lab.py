@@ -12,8 +12,8 @@ from pathlib import Path
 
 import operators
 
-from namespaces import wait
-from runner import load, sh
+from kit.namespaces import wait
+from kit.runner import load, sh
 from stock import WORK, applications, mirror, user
 
 HERE = Path(__file__).resolve().parent

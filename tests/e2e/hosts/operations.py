@@ -16,8 +16,8 @@ import lab
 import operators
 from clusters import api_answers, one_host, three
 
-from namespaces import wait
-from runner import EXAMPLES, aic, sh
+from kit.namespaces import wait
+from kit.runner import EXAMPLES, aic, sh
 from stock import mirror
 from stock.user import HOME, PASSWORD, Run, get, play
 

@@ -13,7 +13,7 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from runner import load, objects, sh
+from kit.runner import load, objects, sh
 from stock import mirror
 from stock.user import HOME
 

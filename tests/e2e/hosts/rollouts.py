@@ -12,7 +12,7 @@ from pathlib import Path
 import lab
 from operations import nodes, reinstall, shell, use_inventory
 
-from runner import aic
+from kit.runner import aic
 from stock.user import HOME, get, play
 
 DESIGN = Path("cluster.aic")

@@ -7,8 +7,8 @@ from pathlib import Path
 import lab
 from clusters import one_host, three
 
-from namespaces import wait
-from runner import aic, load, sh
+from kit.namespaces import wait
+from kit.runner import aic, load, sh
 from stock import mirror, user
 from stock.user import edit, play
 

@@ -11,8 +11,8 @@ import lab
 import operators
 
 from cluster import restarts
-from namespaces import wait
-from runner import EXAMPLES, load, sh
+from kit.namespaces import wait
+from kit.runner import EXAMPLES, load, sh
 from stock import applications, mirror
 from stock.user import edit, get, play
 

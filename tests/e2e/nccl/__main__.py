@@ -12,7 +12,7 @@ from mocks import cpuid, supports_gpudirect
 from program import NO_SHORTCUTS, Nccl
 from seeded import seeded_hosts
 
-from runner import aic, main, objects
+from kit.runner import aic, main, objects
 
 DATA = Path(__file__).resolve().parents[2] / "data"
 RECORD = DATA / "nccl/hosts.jsonl"

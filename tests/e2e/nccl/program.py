@@ -6,7 +6,7 @@ from dataclasses import dataclass
 import mocks
 from machine import Device, Machine
 
-from runner import sh
+from kit.runner import sh
 
 NO_RELAYS = "NCCL_PXN_DISABLE=1"
 # By default, NCCL connects two GPUs of one host through their NICs if that is faster.

@@ -10,7 +10,7 @@ from pathlib import Path
 from lab import Lab, rows
 from packets import Endpoint, probe
 
-from namespaces import check, failures, ip, isolate, sysctl, wait
+from kit.namespaces import check, failures, ip, isolate, sysctl, wait
 
 SITE = "198.51.100.1"  # An address of the test host `site`, behind the gateway.
 

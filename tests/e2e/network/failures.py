@@ -15,7 +15,7 @@ from pathlib import Path
 from lab import Lab, rows
 from packets import undelivered
 
-from namespaces import add_node, check, failures, inside, ip, isolate, wait
+from kit.namespaces import add_node, check, failures, inside, ip, isolate, wait
 
 
 def aic(*arguments):

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from lab import rows
 
-from namespaces import check, failures, isolate, wait
+from kit.namespaces import check, failures, isolate, wait
 
 
 class Fabric:

@@ -7,7 +7,7 @@ import re
 import socket
 import time
 
-from namespaces import check, inside
+from kit.namespaces import check, inside
 
 PORT, IP_MTU_DISCOVER, IP_PMTUDISC_PROBE, ETH_P_IP = 4791, 10, 3, 0x0800
 Endpoint = collections.namedtuple("Endpoint", "node device address mtu")

@@ -10,7 +10,7 @@ import rancher
 import talos
 import verdicts
 
-from runner import EXAMPLES, aic, build, main
+from kit.runner import EXAMPLES, aic, build, main
 
 DESIGNS = Path(__file__).resolve().parent / "designs"
 PLATFORMS = {"talos": talos, "k3s": rancher, "rke2": rancher, "eks": eks}

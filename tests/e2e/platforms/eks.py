@@ -12,7 +12,7 @@ import kubelet
 import nodes
 import yaml
 
-from namespaces import wait
+from kit.namespaces import wait
 
 INPUTS = ["cluster/eksctl.yaml"]
 LOG = Path("/var/tmp/eksctl.log")

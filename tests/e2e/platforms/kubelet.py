@@ -11,8 +11,8 @@ import hardware
 import runtime
 
 from cluster.control_plane import kubectl
-from namespaces import wait
-from runner import sh
+from kit.namespaces import wait
+from kit.runner import sh
 
 # Without root, the kubelet cannot change this machine's cgroups or kernel settings.
 UNPRIVILEGED = "setpriv --reuid=65534 --regid=65534 --clear-groups unshare --map-root-user --mount"

@@ -7,7 +7,7 @@ import kubelet
 from hardware import quantity
 
 from cluster import control_plane
-from runner import sh
+from kit.runner import sh
 
 # Each distribution sets this label itself.
 CONTROL_PLANE = "node-role.kubernetes.io/control-plane"

@@ -10,7 +10,7 @@ import talosctl
 from hardware import GB, Disk, machine_of
 
 from cluster.control_plane import kubectl
-from runner import aic, build, sh
+from kit.runner import aic, build, sh
 
 INPUTS = ["control-plane/*.yaml", "hosts/*/patch.yaml", "hosts/*/machines.yaml"]
 INSTALLER = Disk("installer", 32 * GB, "usb")

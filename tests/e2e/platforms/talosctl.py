@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from runner import load, sh
+from kit.runner import load, sh
 
 SETUP = Path("/var/tmp/talos-setup")
 

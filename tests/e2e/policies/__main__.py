@@ -19,7 +19,7 @@ import flows
 from analyzer import Connectivity
 from flows import Pod
 
-from runner import EXAMPLES, aic, build, examples, main, objects
+from kit.runner import EXAMPLES, aic, build, examples, main, objects
 
 NAME = "app.kubernetes.io/name"
 MANAGED = {"app.kubernetes.io/managed-by": "aic"}

@@ -8,7 +8,7 @@ from pathlib import Path
 import yaml
 from flows import Pod
 
-from runner import sh
+from kit.runner import sh
 
 ROUTER_LABEL = "policy-group.network.openshift.io/ingress"
 

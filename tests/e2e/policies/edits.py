@@ -9,7 +9,7 @@ from pathlib import Path
 
 import yaml
 
-from runner import load
+from kit.runner import load
 
 PEERS = {"ingress": "from", "egress": "to"}
 

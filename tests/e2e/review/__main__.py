@@ -9,7 +9,7 @@ from pathlib import Path
 
 import render
 
-from runner import aic, main, sh
+from kit.runner import aic, main, sh
 
 RENDER = ("--render", "--charts", "../charts")
 PASSES, FAILS = (0,), (1,)

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import yaml
 
-from runner import aic
+from kit.runner import aic
 
 CHART = "apiVersion: v2\nname: web\nversion: 1.0.0\n"
 

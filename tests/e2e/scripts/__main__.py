@@ -14,7 +14,7 @@ import scenarios as s
 from injection import FALSE_SUCCESS, Scenario, Trial
 from machine import Machine
 
-from runner import aic, build, main
+from kit.runner import aic, build, main
 
 
 def inject_all(scenarios):

@@ -9,8 +9,8 @@ from pathlib import Path
 from machine import ROOT, Machine
 from scenarios import K3S
 
-from namespaces import wait
-from runner import EXAMPLES, build, sh
+from kit.namespaces import wait
+from kit.runner import EXAMPLES, build, sh
 
 SECRET = 'se/cr+et"key'
 ENDPOINT = "http://127.0.0.1:9000"

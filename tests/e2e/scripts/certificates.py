@@ -3,7 +3,7 @@
 from machine import ROOT, Machine
 from scenarios import AGENT, K3S_SERVER
 
-from runner import build, sh
+from kit.runner import build, sh
 
 CERTIFICATE = "/var/lib/rancher/k3s/agent/client-kubelet.crt"
 

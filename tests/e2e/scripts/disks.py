@@ -6,7 +6,7 @@ from pathlib import Path
 from injection import Scenario
 from machine import ROOT, Machine
 
-from runner import aic
+from kit.runner import aic
 
 DESIGN = """use std
 cluster lab { kubernetes = "1.36" }

@@ -9,7 +9,7 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-from runner import sh
+from kit.runner import sh
 
 HERE = Path(__file__).resolve().parent
 ROOT, SAVED = Path("/run/machine"), Path("/run/saved")

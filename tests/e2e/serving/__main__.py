@@ -6,7 +6,7 @@ import starts
 import validation
 import weights
 
-from runner import main
+from kit.runner import main
 
 main(
     {

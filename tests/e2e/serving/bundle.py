@@ -8,7 +8,7 @@ from pathlib import Path
 
 from engines import COMMANDS
 
-from runner import aic, objects
+from kit.runner import aic, objects
 
 SECRET = "value-of-every-secret"
 LEADER = "leader"

@@ -6,7 +6,7 @@ import time
 from bundle import SECRET
 from checkpoints import SMOL
 
-from namespaces import check
+from kit.namespaces import check
 
 CHAT = "/v1/chat/completions"
 

@@ -6,8 +6,8 @@ from ipaddress import ip_address, ip_network
 from checkpoints import INSTALLATION
 from hub import Hub
 
-from namespaces import add_node, ip
-from runner import sh
+from kit.namespaces import add_node, ip
+from kit.runner import sh
 
 ROUTER = "10.244.0.1"
 HUB_ADDRESS, HUB_PORT = "198.51.100.1", 443

@@ -12,7 +12,7 @@ from checkpoints import INSTALLATION, SMOL, SMOL_ON_VOLUME, smol_snapshot
 from records import record
 
 import network
-from namespaces import failures
+from kit.namespaces import failures
 
 
 class Advice(NamedTuple):

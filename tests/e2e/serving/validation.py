@@ -9,7 +9,7 @@ from checkpoints import SMOL, SMOL_ON_VOLUME
 from engines import COMMANDS, validator
 from records import REPOSITORY, UPDATE, record
 
-from namespaces import check, failures
+from kit.namespaces import check, failures
 
 LANGUAGE_ERRORS = ("AIC00", "AIC01")
 

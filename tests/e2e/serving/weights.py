@@ -8,7 +8,7 @@ from bundle import Bundle
 from records import record
 from validation import judge
 
-from namespaces import check, failures
+from kit.namespaces import check, failures
 
 TOLERANCE = 0.05
 

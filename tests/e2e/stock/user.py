@@ -8,7 +8,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from runner import aic, sh
+from kit.runner import aic, sh
 
 from . import WORK, mirror
 

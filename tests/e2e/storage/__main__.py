@@ -5,7 +5,7 @@ import changes
 import local_path
 import nfs
 
-from runner import main
+from kit.runner import main
 
 main(
     {

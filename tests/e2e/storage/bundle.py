@@ -3,7 +3,7 @@
 import json
 from pathlib import Path
 
-from runner import aic, objects
+from kit.runner import aic, objects
 
 COMMON = """use std
 cluster lab { kubernetes = "1.36" }

@@ -11,8 +11,8 @@ import machines
 import results
 import rook
 
-from namespaces import wait
-from runner import aic
+from kit.namespaces import wait
+from kit.runner import aic
 
 DESIGN = """
 system store : cpu_1u { disk osd[1] : nvme_960, link cpu[0] -- osd : pcie }

@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from runner import sh
+from kit.runner import sh
 
 HERE = Path(__file__).resolve().parent
 IMAGE = Path(os.environ["AIC_CEPH"])

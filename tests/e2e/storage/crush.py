@@ -9,7 +9,7 @@ from typing import NamedTuple
 import bundle
 from containers import DEBIAN
 
-from runner import sh
+from kit.runner import sh
 
 LEVELS = {"zone": "topology.kubernetes.io/zone", "rack": "topology.rook.io/rack", "host": "kubernetes.io/hostname"}
 # Ceph's default tunables, and the bucket types that a bundle uses.

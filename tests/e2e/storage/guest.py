@@ -8,7 +8,7 @@ from pathlib import Path
 import ceph_csi
 import containers
 
-from runner import sh
+from kit.runner import sh
 
 WORK = Path("/var/tmp/guest")
 QEMU = (

@@ -14,7 +14,7 @@ import machines
 
 from cluster import charts, control_plane, restarts
 from controllers import api
-from runner import aic, objects, sh
+from kit.runner import aic, objects, sh
 
 
 def reconnecting(call):

@@ -6,7 +6,7 @@ import bundle
 import lab
 
 from controllers import api
-from namespaces import wait
+from kit.namespaces import wait
 
 DESIGN = """
 storage local : local_path { path = "/srv/volumes" }

@@ -12,8 +12,8 @@ import kubelet
 from containers import host_path
 
 from controllers import api
-from namespaces import add_node, ip
-from runner import sh
+from kit.namespaces import add_node, ip
+from kit.runner import sh
 
 DEVICE_MINORS = {"null": 3, "zero": 5, "random": 8, "urandom": 9}
 DISK_STEP = "osd-names"

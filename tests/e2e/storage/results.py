@@ -3,7 +3,7 @@
 import json
 import os
 
-from runner import EXAMPLES
+from kit.runner import EXAMPLES
 
 DIRECTORY = EXAMPLES.parent / "tests/data/storage-results"
 

@@ -8,7 +8,7 @@ import kubelet
 
 from cluster import charts
 from controllers import api
-from runner import sh
+from kit.runner import sh
 
 NAMESPACE = "rook-ceph"
 # These settings only reduce the load, so that all daemons fit on two cores.

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import stages
 
-from namespaces import add_node, inside, ip, wait
-from runner import aic, build, main, sh
+from kit.namespaces import add_node, inside, ip, wait
+from kit.runner import aic, build, main, sh
 
 DESIGN = """use std
 cluster test { kubernetes = "1.36", existing = [kubernetes] }

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from runner import aic, sh
+from kit.runner import aic, sh
 
 DESIGN = """use std
 cluster test { kubernetes = "1.36" }

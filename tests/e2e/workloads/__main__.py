@@ -9,8 +9,8 @@ from pathlib import Path
 import alerts
 from pods import connect, output, pod_specs, start
 
-from namespaces import inside, wait
-from runner import build, main, objects, sh
+from kit.namespaces import inside, wait
+from kit.runner import build, main, objects, sh
 
 TRAINED = "ranks 2, loss 0.000"
 TORCHRUN = '["torchrun", "--no-python", "python", "-c"]'

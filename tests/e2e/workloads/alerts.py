@@ -4,7 +4,7 @@ import json
 import re
 from pathlib import Path
 
-from runner import aic, build, objects, sh
+from kit.runner import aic, build, objects, sh
 
 
 def sanitize(name):

@@ -5,8 +5,8 @@ import re
 import subprocess
 from pathlib import Path
 
-from namespaces import add_node, ip
-from runner import sh
+from kit.namespaces import add_node, ip
+from kit.runner import sh
 
 
 def pod_specs(value):

@@ -6,7 +6,7 @@ from dra import drivers, published
 from dra.servers import SYSTEMS
 from jobs import observe
 
-from namespaces import wait
+from kit.namespaces import wait
 
 
 def devices(pod, driver):

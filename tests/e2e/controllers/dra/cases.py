@@ -11,8 +11,8 @@ from dra.allocations import devices, expect
 from jobs import bundle
 from members import in_pod, merged
 
-from namespaces import wait
-from runner import aic, load, sh
+from kit.namespaces import wait
+from kit.runner import aic, load, sh
 
 
 def and_plugin():

@@ -15,7 +15,7 @@ from jobs import kubelet, releases
 
 from cluster import control_plane
 from devices import records
-from runner import aic, objects, sh
+from kit.runner import aic, objects, sh
 
 CHARTS = Path("/var/tmp/charts")
 REAL_CHARTS = ["kueue", "jobset", "lws", "dra-driver-nvidia-gpu", "dranet"]

@@ -12,8 +12,8 @@ import api
 import yaml
 from jobs import kubelet, releases
 
-from namespaces import wait
-from runner import sh
+from kit.namespaces import wait
+from kit.runner import sh
 
 CONFIG = "controller_manager_config.yaml"
 RELEASES = {release.namespace: release for release in releases.RELEASES if release.name in ("kueue", "jobset", "lws")}

@@ -4,7 +4,7 @@ from dra import commands, published
 from dra.allocations import expect, roots
 from jobs import bundle, observe
 
-from runner import aic
+from kit.runner import aic
 
 
 def has_rails_of_its_gpus(pod):

@@ -11,7 +11,7 @@ import lab
 from dra import cases, commands, drivers, ordinary_cases
 from jobs import observe
 
-from runner import EXAMPLES
+from kit.runner import EXAMPLES
 
 REPOSITORY = EXAMPLES.parent
 DESIGNS = Path(__file__).resolve().with_name("designs")

@@ -10,8 +10,8 @@ import nodes
 from jobs import kubelet, ray_dashboard, releases
 
 from devices import records
-from namespaces import wait
-from runner import aic, load, objects
+from kit.namespaces import wait
+from kit.runner import aic, load, objects
 
 VOLCANO = "scheduling.volcano.sh/v1beta1"
 # Owners come before the objects that they create.

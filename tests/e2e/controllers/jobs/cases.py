@@ -7,7 +7,7 @@ from typing import NamedTuple
 import api
 from jobs import bundle, kubelet, membership, observe, ray
 
-from namespaces import wait
+from kit.namespaces import wait
 
 GANG_SCHEDULERS = ["volcano", "kai"]
 ALL = [*GANG_SCHEDULERS, "kueue", "kube"]

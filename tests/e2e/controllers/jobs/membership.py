@@ -4,7 +4,7 @@ import api
 import members
 from jobs import bundle, observe
 
-from namespaces import wait
+from kit.namespaces import wait
 
 # The scheduler's name, and where a pod names its queue.
 KEYS = {

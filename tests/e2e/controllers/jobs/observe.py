@@ -6,7 +6,7 @@ import time
 import api
 from jobs import bundle, kubelet, releases
 
-from namespaces import wait
+from kit.namespaces import wait
 
 # Volcano and KAI start a scheduling cycle every second.
 CYCLES = 2.5

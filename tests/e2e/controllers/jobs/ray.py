@@ -5,7 +5,7 @@ import subprocess
 import api
 from jobs import bundle, kubelet, observe, ray_dashboard, releases
 
-from namespaces import wait
+from kit.namespaces import wait
 
 DASHBOARD_PORT = 8265
 

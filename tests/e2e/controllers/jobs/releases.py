@@ -17,8 +17,8 @@ import lab
 import yaml
 from jobs import ray_dashboard
 
-from namespaces import wait
-from runner import load, sh
+from kit.namespaces import wait
+from kit.runner import load, sh
 
 STATE = Path("/var/tmp")
 CERTIFICATES = "/var/tmp/certs"

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import api
 from jobs import bundle, observe
 
-from namespaces import wait
+from kit.namespaces import wait
 
 FORMS = ["jobset", "jobset", "trainjob", "mpijob", "rayjob"]
 

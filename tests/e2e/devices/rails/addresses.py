@@ -6,7 +6,7 @@ from ipaddress import collapse_addresses, ip_address, ip_network
 
 from rails.installation import address_pools, allocations
 
-from namespaces import check, run
+from kit.namespaces import check, run
 
 
 def expect_none(exceptions, description):

@@ -8,7 +8,7 @@ from rails import sriov_daemon
 from rails.programs import NO_LISTENERS, Program, arguments, config_files, environment, image_name
 
 from controllers import api
-from namespaces import inside, wait
+from kit.namespaces import inside, wait
 
 # Maps images to their commands.
 DEVICE_PLUGINS = {

@@ -9,9 +9,9 @@ from packets import probe
 from rails.ports import ends
 from rails.project import BUILD
 
-from namespaces import add_node, ip
+from kit.namespaces import add_node, ip
+from kit.runner import sh
 from network.lab import Lab
-from runner import sh
 
 
 def interface_name(end):

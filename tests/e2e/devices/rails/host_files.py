@@ -6,7 +6,7 @@ import sysconfig
 
 from rails.server import Server, links
 
-from namespaces import ip, sysctl
+from kit.namespaces import ip, sysctl
 
 SCRIPT, NETWORK, SYSCTLS = "/opt/aic/bin/aic-network", "/etc/aic/network.yaml", "/etc/sysctl.d/90-aic.conf"
 NETPLAN = f"""#!/bin/sh

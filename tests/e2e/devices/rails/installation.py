@@ -11,8 +11,8 @@ from rails.project import BUILD, NOT_RDMA, Project, chart_values
 
 from cluster.control_plane import kubectl
 from controllers import api
-from namespaces import check
-from runner import objects, sh
+from kit.namespaces import check
+from kit.runner import objects, sh
 
 IPAM = "nv-ipam.nvidia.com/v1alpha1"
 POOL_CRDS = ["ippools.nv-ipam.nvidia.com", "cidrpools.nv-ipam.nvidia.com"]

@@ -10,7 +10,7 @@ from rails.project import BUILD
 
 from cluster import control_plane
 from controllers import api
-from runner import aic, objects
+from kit.runner import aic, objects
 
 
 class Cluster:

@@ -8,8 +8,8 @@ from rails.project import BUILD, edit, use_case
 
 from cluster import charts, control_plane, restarts
 from controllers import api
-from namespaces import check
-from runner import aic, objects
+from kit.namespaces import check
+from kit.runner import aic, objects
 
 # The chart and the Network Operator must create the CRDs of these API groups.
 REAL_GROUPS = re.compile(r"mellanox|sriovnetwork|nv-ipam|cni\.cncf")

@@ -12,8 +12,8 @@ from root import Root
 
 from cluster.control_plane import kubectl
 from controllers import api
-from namespaces import check, wait
-from runner import load, sh
+from kit.namespaces import check, wait
+from kit.runner import load, sh
 
 NAMESPACE = "nvidia-network-operator"
 WEBHOOK_PORT = 9445

@@ -13,9 +13,9 @@ from rails.project import BUILD, rdma_resources
 from rails.server import links
 
 from controllers import api
-from namespaces import add_node, inside, wait
+from kit.namespaces import add_node, inside, wait
+from kit.runner import load
 from network.lab import STRICT_RP_FILTER
-from runner import load
 
 NETWORKS, RESOURCE = "k8s.v1.cni.cncf.io/networks", "k8s.v1.cni.cncf.io/resourceName"
 ATTACHMENT = ("k8s.cni.cncf.io/v1", "NetworkAttachmentDefinition")

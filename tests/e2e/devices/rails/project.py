@@ -7,8 +7,8 @@ from pathlib import Path
 
 from rails.ports import End, cabled_ports, other_port
 
+from kit.runner import aic, load, objects
 from network.lab import rows
-from runner import aic, load, objects
 
 CASES = Path(__file__).resolve().parents[1] / "cases"
 DESIGN = Path("cluster.aic")

@@ -4,7 +4,7 @@ import os
 
 from records import REPOSITORY
 
-from namespaces import check
+from kit.namespaces import check
 
 FILE = REPOSITORY / "tests/data/rail-resources.csv"
 

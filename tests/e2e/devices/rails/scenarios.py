@@ -9,8 +9,8 @@ from rails.fabric import check_traffic_between_rails
 from rails.live_cluster import Cluster
 from rails.project import BUILD, CASES, edit, extend, use_case
 
-from namespaces import check, failures
-from runner import EXAMPLES, aic, examples, sh
+from kit.namespaces import check, failures
+from kit.runner import EXAMPLES, aic, examples, sh
 
 MODES = ["sriov", "shared", "host_device"]
 SECOND_FABRIC = """

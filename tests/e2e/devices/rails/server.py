@@ -9,8 +9,8 @@ from typing import NamedTuple
 from rails.ports import Port
 from root import Root
 
-from namespaces import add_node, inside, ip, run
-from runner import sh
+from kit.namespaces import add_node, inside, ip, run
+from kit.runner import sh
 
 TUNSETIFF, TUNSETPERSIST, TUNSETLINK, IFF_TUN = 0x400454CA, 0x400454CB, 0x400454CD, 1
 ARPHRD_ETHER, ARPHRD_INFINIBAND = 1, 32

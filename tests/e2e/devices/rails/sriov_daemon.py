@@ -6,7 +6,7 @@ from rails.operators import NAMESPACE
 from rails.server import TOTAL_VFS
 
 from controllers import api
-from namespaces import ip
+from kit.namespaces import ip
 
 SRIOV = "sriovnetwork.openshift.io/v1"
 # The real daemon writes this file while the node state has an RDMA mode. Source: its function SetRDMASubsystem.

@@ -12,8 +12,8 @@ from rails.project import BUILD
 from cluster import control_plane
 from controllers import api
 from controllers import lab as job_controllers
-from namespaces import check, failures
-from runner import EXAMPLES, aic, objects
+from kit.namespaces import check, failures
+from kit.runner import EXAMPLES, aic, objects
 
 PODS, RAILS = 4, 8
 

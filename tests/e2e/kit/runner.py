@@ -9,9 +9,9 @@ from pathlib import Path
 
 import yaml
 
-from namespaces import isolate
+from kit.namespaces import isolate
 
-EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
+EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
 
 
 def sh(*command, stdin=None, cwd=None, codes=(0,)):

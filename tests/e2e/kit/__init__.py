@@ -1,0 +1,1 @@
+"""The code that the labs share. It imports no lab."""
