@@ -6,7 +6,6 @@ import os
 import re
 import shutil
 
-import api
 import certificates
 import containers
 import daemons
@@ -16,6 +15,7 @@ import installation
 import pod_network
 from daemons import STATE, eventually
 
+from kit import api
 from kit.runner import sh
 
 HOST, PEBBLE = "chat.example.com", "acme.example.com"

@@ -1,9 +1,10 @@
 """Installs and changes Calico with its real operator. Calico's agents do not run."""
 
-import api
 import designs
 import installation
 from daemons import eventually
+
+from kit import api
 
 LINK_MTU = 1500
 VXLAN_HEADER = 50

@@ -4,9 +4,9 @@ import base64
 from pathlib import Path
 from typing import NamedTuple
 
-import api
 from daemons import STATE
 
+from kit import api
 from kit.runner import sh
 
 

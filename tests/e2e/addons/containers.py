@@ -11,9 +11,10 @@ import tempfile
 import urllib.request
 from pathlib import Path
 
-import api
 import pod_network
 from daemons import STATE
+
+from kit import api
 
 DEBIAN = Path(os.environ["AIC_PROMETHEUS"])
 SUPPLIED = Path(os.environ["AIC_ADDONS"])

@@ -8,12 +8,13 @@ import ssl
 import threading
 import urllib.request
 
-import api
 import daemons
 import github
 from containers import SUPPLIED
 from daemons import STATE
 from servers import Handler, serve
+
+from kit import api
 
 VERSION = "gateway.networking.k8s.io/v1"
 ADDRESS = "10.10.0.200"

@@ -1,9 +1,10 @@
 """Stands in for the GPU Operator and its DCGM exporter."""
 
-import api
 import daemons
 import kubelet
 from servers import Exporter
+
+from kit import api
 
 NAME, NAMESPACE = "dcgm-exporter", "gpu-operator"
 PORT = 9400

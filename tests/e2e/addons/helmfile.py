@@ -1,11 +1,11 @@
 """Runs `helmfile sync` twice with the operators that write to objects of their own charts."""
 
-import api
 import calico
 import designs
 import installation
 from daemons import eventually
 
+from kit import api
 from kit.runner import sh
 
 TRAINING = """workload train : training {

@@ -8,18 +8,15 @@ import subprocess
 import time
 from pathlib import Path
 
-import api
 import certificates
 import containers
 import daemons
 import gpu_operator
 import kubelet
-import nodes
 import pod_network
 from daemons import STATE, eventually
 
-from cluster import control_plane
-from devices import records
+from kit import api, control_plane, gpu_records, nodes
 from kit.runner import aic, objects
 
 CHARTS = STATE / "charts"
@@ -50,7 +47,7 @@ def start(*charts):
     """Starts a cluster for the bundle in `build`. All other charts are empty, and their CRDs have no schema."""
     pod_network.start()
     start_control_plane()
-    for host in records.hosts(Path("build")):
+    for host in gpu_records.hosts(Path("build")):
         nodes.join_host(host)
 
     real = ("gateway.networking.k8s.io", *(group for chart in charts for group in GROUPS.get(chart, [])))
@@ -84,7 +81,7 @@ def use_local_charts(charts):
         shutil.copytree(containers.SUPPLIED / "charts" / chart, CHARTS / chart)
 
     (STATE / "bin").mkdir()
-    (STATE / "bin/helm").symlink_to(Path(__file__).with_name("helm.sh"))
+    (STATE / "bin/helm").symlink_to(Path(__file__).parents[1] / "kit/helm.sh")
     os.environ.update(REAL_HELM=shutil.which("helm"), PATH=f"{STATE}/bin:{os.environ['PATH']}")
 
 

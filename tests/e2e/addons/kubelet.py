@@ -3,10 +3,11 @@
 import threading
 import time
 
-import api
 import containers
 import daemons
 import pod_network
+
+from kit import api
 
 # The function that replaces a pod's program, by image.
 stand_ins = {}

@@ -6,7 +6,6 @@ import re
 import time
 from pathlib import Path
 
-import api
 import daemons
 import designs
 import gpu_operator
@@ -17,7 +16,7 @@ import yaml
 from daemons import STATE, eventually
 from servers import Exporter, Receiver
 
-from cluster import control_plane
+from kit import api, control_plane
 from kit.runner import aic, build, sh
 from workloads import alerts
 

@@ -6,9 +6,9 @@ import socket
 import socketserver
 import threading
 
-import api
 from daemons import STATE
 
+from kit import api
 from kit.runner import sh
 
 # The address at which pods reach the lab's own servers.

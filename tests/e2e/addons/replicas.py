@@ -3,11 +3,12 @@
 import functools
 import threading
 
-import api
 import designs
 import installation
 from daemons import eventually
 from installation import pods
+
+from kit import api
 
 HPA = ("autoscaling/v2", "HorizontalPodAutoscaler")
 AUTOSCALE = "autoscale { min = 6, max = 12, metric = requests, target = 10 }"

@@ -3,7 +3,6 @@
 import collections
 import functools
 
-import api
 import designs
 import installation
 import kubelet
@@ -14,6 +13,7 @@ from installation import STACK, pods
 from replicas import HPA
 from servers import Exporter
 
+from kit import api
 from kit.runner import sh
 
 RUNNING, WAITING = "vllm:num_requests_running", "vllm:num_requests_waiting"

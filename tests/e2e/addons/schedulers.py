@@ -8,7 +8,6 @@ import socket
 import ssl
 from pathlib import Path
 
-import api
 import designs
 import github
 import installation
@@ -19,7 +18,7 @@ from daemons import eventually
 from jobs import ray_dashboard
 from servers import serve
 
-from cluster import restarts
+from kit import api, restarts
 from kit.runner import aic, load
 
 DESIGN = Path(__file__).resolve().parents[1] / "controllers/jobs/designs/apply-twice.aic"

@@ -8,13 +8,13 @@ import re
 import shutil
 from pathlib import Path
 
-import control_plane
 import patch_verdicts
 import patches
 import pod_security
 import ready_devices
-from control_plane import create, items, kubectl, new
 
+from kit import control_plane
+from kit.control_plane import create, items, kubectl, new
 from kit.namespaces import wait
 from kit.runner import EXAMPLES, aic, build, examples, load, main, sh
 

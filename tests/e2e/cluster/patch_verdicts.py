@@ -8,10 +8,10 @@ from http import HTTPStatus
 from pathlib import Path
 from string import Template
 
-import control_plane
-from control_plane import create, kubectl
 from seeded_patches import LEVELS, Case, Json, generate
 
+from kit import control_plane
+from kit.control_plane import create, kubectl
 from kit.namespaces import wait
 from kit.runner import aic, objects
 

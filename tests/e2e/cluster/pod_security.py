@@ -3,9 +3,8 @@
 import json
 from pathlib import Path
 
-import control_plane
-from control_plane import create, kubectl, new
-
+from kit import control_plane
+from kit.control_plane import create, kubectl, new
 from kit.namespaces import wait
 from kit.runner import aic
 

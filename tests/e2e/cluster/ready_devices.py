@@ -6,9 +6,8 @@ import shutil
 import subprocess
 from pathlib import Path
 
-import control_plane
-from control_plane import create, kubectl, new
-
+from kit import control_plane
+from kit.control_plane import create, kubectl, new
 from kit.runner import aic, build
 
 DESIGN = """use std

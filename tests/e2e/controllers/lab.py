@@ -9,11 +9,9 @@ import threading
 import time
 from pathlib import Path
 
-import api
-import nodes
 import yaml
 
-from cluster import control_plane
+from kit import api, control_plane, nodes
 from kit.namespaces import wait
 from kit.runner import aic, load, sh
 

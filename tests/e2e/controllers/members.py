@@ -4,10 +4,10 @@ import copy
 import time
 from pathlib import Path
 
-import api
 import lab
 import predictions
 
+from kit import api
 from kit.namespaces import wait
 from kit.runner import load
 

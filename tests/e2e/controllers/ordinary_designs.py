@@ -5,11 +5,11 @@ import re
 import shutil
 from pathlib import Path
 
-import api
 import lab
 import members
 from members import QUEUE, TIME_LIMIT, in_pod, label, merged, running
 
+from kit import api
 from kit.namespaces import wait
 from kit.runner import aic, load
 

@@ -7,9 +7,9 @@ import shlex
 import time
 from pathlib import Path
 
-import api
 import lab
 
+from kit import api
 from kit.namespaces import wait
 from kit.runner import aic, sh
 

@@ -5,13 +5,11 @@ import os
 import re
 from pathlib import Path
 
-import api
 import lab
 import members
-import nodes
 from members import merged
 
-from cluster import control_plane
+from kit import api, control_plane, nodes
 from kit.namespaces import wait
 from kit.runner import EXAMPLES, build, examples, objects
 

@@ -7,7 +7,6 @@ import shutil
 from pathlib import Path
 from unittest import mock
 
-import api
 import lab
 import members
 import predictions
@@ -15,7 +14,7 @@ from members import merged, named, running
 from security_model import volume
 from user_rights import token_secret
 
-from cluster import control_plane
+from kit import api, control_plane
 from kit.namespaces import wait
 from kit.runner import aic, build, sh
 

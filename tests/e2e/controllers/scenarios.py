@@ -3,9 +3,9 @@
 import json
 from pathlib import Path
 
-import api
 import lab
 
+from kit import api
 from kit.namespaces import wait
 from kit.runner import aic, sh
 

@@ -2,11 +2,11 @@
 
 import time
 
-import api
 import lab
 import members
 from members import PRIORITY, QUEUE, TIME_LIMIT, in_pod, label, merged, named, running
 
+from kit import api
 from kit.namespaces import wait
 from kit.runner import build
 

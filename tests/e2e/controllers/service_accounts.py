@@ -5,13 +5,13 @@ import shutil
 import subprocess
 from pathlib import Path
 
-import api
 import lab
 import members
 import yaml
 from members import in_pod, merged
 from rollouts import RELEASED, follow, refused_in
 
+from kit import api
 from kit.runner import aic
 
 QUEUE = "research"

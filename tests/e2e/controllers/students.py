@@ -10,9 +10,9 @@ import threading
 import time
 from pathlib import Path
 
-import api
 import lab
 
+from kit import api
 from kit.namespaces import wait
 from kit.runner import aic, build, load, sh
 

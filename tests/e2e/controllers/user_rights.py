@@ -3,16 +3,14 @@
 import functools
 from pathlib import Path
 
-import api
 import lab
 import members
-import nodes
 import yaml
 from members import QUEUE, TIME_LIMIT, in_pod, label, merged, named, running
 from pod_controls import templates
 from security_model import CLAIM, LOGIN, as_jobset, volume
 
-from cluster import control_plane
+from kit import api, control_plane, nodes
 from kit.namespaces import wait
 from kit.runner import aic, build, load
 

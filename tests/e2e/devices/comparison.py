@@ -5,10 +5,11 @@ import re
 
 import library
 import operands
-import records
 from gpu_operator import Operator
 from node import Node
 from root import ProgramError
+
+from kit import gpu_records
 
 # The plan must list each of these labels that a node has.
 PLANNED_LABEL = re.compile(
@@ -18,7 +19,7 @@ PLANNED_LABEL = re.compile(
 
 
 def differences(host, advertised):
-    planned = {name: count for name, count in host["allocatable"].items() if records.GPU_RESOURCE.match(name)}
+    planned = {name: count for name, count in host["allocatable"].items() if gpu_records.GPU_RESOURCE.match(name)}
     if planned != advertised.resources:
         yield f"resources: the plan has {planned}, and the node has {advertised.resources}"
 
@@ -66,7 +67,7 @@ class Comparison:
         gpus = library.gpus_of(bundle.design, first["name"])
         subject = f"  {bundle.name}, pool {first['pool']}"
         if not gpus:
-            assert not any(map(records.GPU_RESOURCE.match, first["allocatable"])), f"{subject}: unknown GPU model"
+            assert not any(map(gpu_records.GPU_RESOURCE.match, first["allocatable"])), f"{subject}: unknown GPU model"
             return
         if reason := bundle.obstacle(first):
             print(f"{subject}: not checked: {reason}", flush=True)
@@ -81,7 +82,7 @@ class Comparison:
             faults = {str(error)}
         node.delete()
 
-        result = self.results.setdefault(bundle.name, {"inputs": records.inputs(bundle.directory), "nodes": []})
+        result = self.results.setdefault(bundle.name, {"inputs": gpu_records.inputs(bundle.directory), "nodes": []})
         result["nodes"].append(node_record(bundle, first, advertised))
         for fault in sorted(faults):
             print(f"{subject}: {fault}", flush=True)

@@ -8,13 +8,11 @@ from pathlib import Path
 
 import designs
 import gpu_operator
-import records
 from node import NFD_LABELS, NODE_INFO
 from rails.installation import join, update_pods
 from rails.programs import NO_LISTENERS, Program, environment
 
-from cluster import charts, control_plane, restarts
-from controllers import api
+from kit import api, charts, control_plane, gpu_records, restarts
 from kit.namespaces import wait
 from kit.runner import aic, objects, sh
 
@@ -38,7 +36,7 @@ def start_cluster():
     others = [item for item in objects("build/kubernetes") if not item["apiVersion"].startswith("nvidia.com/")]
     control_plane.define_kinds([*others, api.new("monitoring.coreos.com/v1", "ServiceMonitor", "any", "any")])
 
-    for host in records.hosts(Path("build")):
+    for host in gpu_records.hosts(Path("build")):
         if host.get("gpu_labels"):
             host["labels"] |= NFD_LABELS
         join(host, has_nics=False)

@@ -5,8 +5,7 @@ from pathlib import Path
 
 from root import Root
 
-from cluster import control_plane
-from controllers import api
+from kit import api, control_plane
 from kit.namespaces import wait
 from kit.runner import sh
 

@@ -8,10 +8,10 @@ import tomllib
 from pathlib import Path
 
 import designs
-import records
 from bundle import Bundle
 from comparison import Comparison
 
+from kit import gpu_records
 from kit.runner import EXAMPLES, aic
 
 
@@ -37,19 +37,19 @@ def passes_check(path):
 
 
 def generated(paths):
-    return [Bundle(f"{records.DIRECTORY}/{path.name}", path) for path in paths]
+    return [Bundle(f"{gpu_records.DIRECTORY}/{path.name}", path) for path in paths]
 
 
 def update(prefix, bundles, results):
     """Replaces the results whose names start with the prefix, and their generated designs."""
-    if prefix.startswith(records.DIRECTORY):
-        for path in records.REPOSITORY.glob(f"{prefix}*.aic"):
+    if prefix.startswith(gpu_records.DIRECTORY):
+        for path in gpu_records.REPOSITORY.glob(f"{prefix}*.aic"):
             path.unlink()
         for bundle in bundles:
-            shutil.copy(bundle.design, records.REPOSITORY / bundle.name)
+            shutil.copy(bundle.design, gpu_records.REPOSITORY / bundle.name)
 
-    others = {name: result for name, result in records.read().items() if not name.startswith(prefix)}
-    records.write(others | results)
+    others = {name: result for name, result in gpu_records.read().items() if not name.startswith(prefix)}
+    gpu_records.write(others | results)
 
 
 def compare(bundles, prefix=None):
@@ -61,17 +61,17 @@ def compare(bundles, prefix=None):
 
     assert comparison.results and not comparison.failed, "the nodes differ from the plan"
     if prefix:
-        recorded = {name: result for name, result in records.read().items() if name.startswith(prefix)}
+        recorded = {name: result for name, result in gpu_records.read().items() if name.startswith(prefix)}
         assert recorded == comparison.results, "the results have changed; set UPDATE_VERDICTS=1"
 
 
 def examples():
-    bundles = [Bundle(str(path.relative_to(records.REPOSITORY)), path) for path in sorted(example_designs())]
+    bundles = [Bundle(str(path.relative_to(gpu_records.REPOSITORY)), path) for path in sorted(example_designs())]
     compare(bundles, "examples/")
 
 
 def pairs():
-    compare(generated(save(name, text) for name, text in designs.pairs()), f"{records.DIRECTORY}/pair-")
+    compare(generated(save(name, text) for name, text in designs.pairs()), f"{gpu_records.DIRECTORY}/pair-")
 
 
 def seeded():
@@ -81,7 +81,7 @@ def seeded():
     bundles = generated(itertools.islice(filter(passes_check, candidates), count))
     assert len(bundles) == count, f"only {len(bundles)} designs pass `aic check`"
 
-    compare(bundles, None if "SEEDS" in os.environ else f"{records.DIRECTORY}/seed-")
+    compare(bundles, None if "SEEDS" in os.environ else f"{gpu_records.DIRECTORY}/seed-")
 
 
 TESTS = {"gpu-examples": examples, "gpu-pairs": pairs, "gpu-seeded": seeded}

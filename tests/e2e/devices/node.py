@@ -4,7 +4,7 @@ import hardware
 from gpu_operator import NAMESPACE
 from root import ProgramError, Root
 
-from controllers import api
+from kit import api
 from kit.namespaces import wait
 
 NFD_LABELS = {

@@ -14,7 +14,7 @@ from rails.programs import Program, arguments, container, environment
 from rails.project import DESIGN, Project, use_case
 from rails.server import links
 
-from cluster import control_plane
+from kit import control_plane
 from kit.namespaces import inside, wait
 from kit.runner import aic, load, sh
 

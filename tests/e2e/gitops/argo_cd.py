@@ -2,11 +2,11 @@
 
 import os
 
-import api
 import git_server
 import objects
 import programs
 
+from kit import api
 from kit.runner import sh
 
 NAMESPACE = "argocd"

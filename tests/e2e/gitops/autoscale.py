@@ -2,11 +2,12 @@
 
 import threading
 
-import api
 import cases
 import rollout
 import user
 from delivery import Delivery, eventually
+
+from kit import api
 
 AUTOSCALE = "autoscale { min = 6, max = 12, metric = requests, target = 10 }"
 

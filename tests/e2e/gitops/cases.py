@@ -3,7 +3,6 @@
 import json
 import time
 
-import api
 import argo_cd
 import objects
 import programs
@@ -11,6 +10,8 @@ import stand_ins
 import user
 from delivery import Delivery, eventually
 from lab import KUEUE
+
+from kit import api
 
 KUEUE_CRD = "object.metadata.name.endsWith('.kueue.x-k8s.io')"
 # The metrics ports of etcd, the controller manager and the scheduler.

@@ -3,10 +3,10 @@
 import json
 from typing import NamedTuple
 
-import api
 import lab
 from programs import STATE
 
+from kit import api
 from kit.runner import sh
 
 DIRECTORY = STATE / "charts"

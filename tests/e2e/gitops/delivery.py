@@ -6,7 +6,6 @@ import shutil
 import time
 from pathlib import Path
 
-import api
 import argo_cd
 import charts
 import flux
@@ -17,6 +16,7 @@ import programs
 import readme
 import stand_ins
 
+from kit import api
 from kit.runner import aic, sh
 
 DESIGNS = Path(__file__).with_name("designs")

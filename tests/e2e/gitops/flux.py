@@ -7,11 +7,11 @@ import subprocess
 import threading
 import time
 
-import api
 import git_server
 import programs
 from stand_ins import conditions, set_status
 
+from kit import api
 from kit.runner import sh
 
 NAMESPACE = "flux-system"

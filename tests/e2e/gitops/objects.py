@@ -3,8 +3,7 @@
 import json
 from typing import NamedTuple
 
-import api
-
+from kit import api
 from kit.runner import load, sh
 
 JOBS = {"Job", "JobSet", "TrainJob"}

@@ -8,9 +8,9 @@ import threading
 import time
 from pathlib import Path
 
-import api
 import yaml
 
+from kit import api
 from kit.namespaces import wait
 from kit.runner import objects, sh
 

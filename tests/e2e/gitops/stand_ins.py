@@ -3,15 +3,12 @@
 import json
 from pathlib import Path
 
-import api
 import charts
 import lab
-import nodes
 import programs
 import yaml
 
-from cluster import control_plane
-from devices import records
+from kit import api, control_plane, gpu_records, nodes
 from kit.runner import load, sh
 
 GATEWAY = "gateway.networking.k8s.io/v1"
@@ -25,7 +22,7 @@ running = {}
 
 
 def start():
-    for host in records.hosts(Path("build")):
+    for host in gpu_records.hosts(Path("build")):
         nodes.join_host(host)
 
     programs.repeat(run_pods)

@@ -2,11 +2,11 @@
 
 import contextlib
 
-import api
 import stand_ins
 from delivery import eventually
 from lab import ADMISSION
 
+from kit import api
 from kit.runner import sh
 
 REFUSED = "refused by the lab"

@@ -10,7 +10,7 @@ import dataplane
 import lab
 import operators
 
-from cluster import restarts
+from kit import restarts
 from kit.namespaces import wait
 from kit.runner import EXAMPLES, load, sh
 from stock import applications, mirror

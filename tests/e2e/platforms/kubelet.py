@@ -10,7 +10,7 @@ from pathlib import Path
 import hardware
 import runtime
 
-from cluster.control_plane import kubectl
+from kit.control_plane import kubectl
 from kit.namespaces import wait
 from kit.runner import sh
 

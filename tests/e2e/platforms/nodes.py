@@ -6,7 +6,7 @@ from pathlib import Path
 import kubelet
 from hardware import quantity
 
-from cluster import control_plane
+from kit import control_plane
 from kit.runner import sh
 
 # Each distribution sets this label itself.

@@ -9,7 +9,7 @@ import nodes
 import talosctl
 from hardware import GB, Disk, machine_of
 
-from cluster.control_plane import kubectl
+from kit.control_plane import kubectl
 from kit.runner import aic, build, sh
 
 INPUTS = ["control-plane/*.yaml", "hosts/*/patch.yaml", "hosts/*/machines.yaml"]

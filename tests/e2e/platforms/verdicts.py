@@ -4,7 +4,7 @@ import json
 import os
 from pathlib import Path
 
-from devices.records import REPOSITORY, digest
+from kit.gpu_records import REPOSITORY, digest
 
 FILE = REPOSITORY / "tests/data/platform-results.json"
 

@@ -6,8 +6,7 @@ import containers
 import pods
 import rook
 
-from cluster import control_plane
-from controllers import api
+from kit import api, control_plane
 
 HOST = "infra-cpu-0"
 

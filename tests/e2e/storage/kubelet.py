@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pods
 
-from controllers import api
+from kit import api
 
 # All other pods are only reported as ready.
 EXECUTED = re.compile(

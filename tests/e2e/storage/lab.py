@@ -12,8 +12,7 @@ import containers
 import kubelet
 import machines
 
-from cluster import charts, control_plane, restarts
-from controllers import api
+from kit import api, charts, control_plane, restarts
 from kit.runner import aic, objects, sh
 
 

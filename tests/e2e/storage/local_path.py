@@ -5,7 +5,7 @@ from pathlib import Path
 import bundle
 import lab
 
-from controllers import api
+from kit import api
 from kit.namespaces import wait
 
 DESIGN = """

@@ -11,7 +11,7 @@ import containers
 import kubelet
 from containers import host_path
 
-from controllers import api
+from kit import api
 from kit.namespaces import add_node, ip
 from kit.runner import sh
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import containers
 
-from controllers import api
+from kit import api
 
 SOURCES = {"secret": "Secret", "configMap": "ConfigMap"}
 UNITS = {"": 1, "m": 0.001, "Mi": 2**20, "Gi": 2**30}

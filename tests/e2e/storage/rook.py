@@ -6,8 +6,7 @@ import os
 
 import kubelet
 
-from cluster import charts
-from controllers import api
+from kit import api, charts
 from kit.runner import sh
 
 NAMESPACE = "rook-ceph"

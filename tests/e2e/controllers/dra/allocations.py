@@ -1,11 +1,10 @@
 """Reads the devices that kube-scheduler has given to the running pods."""
 
-import api
-import nodes
 from dra import drivers, published
 from dra.servers import SYSTEMS
 from jobs import observe
 
+from kit import api, nodes
 from kit.namespaces import wait
 
 

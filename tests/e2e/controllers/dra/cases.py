@@ -5,12 +5,12 @@ import json
 import re
 from pathlib import Path
 
-import api
 from dra import commands, drivers, published
 from dra.allocations import devices, expect
 from jobs import bundle
 from members import in_pod, merged
 
+from kit import api
 from kit.namespaces import wait
 from kit.runner import aic, load, sh
 

@@ -8,13 +8,11 @@ import subprocess
 import threading
 from pathlib import Path
 
-import api
 import lab
 from dra import drivers, managers
 from jobs import kubelet, releases
 
-from cluster import control_plane
-from devices import records
+from kit import api, control_plane, gpu_records
 from kit.runner import aic, objects, sh
 
 CHARTS = Path("/var/tmp/charts")
@@ -35,7 +33,7 @@ def use_local_charts():
 
     assert sh("helm", "version", "--short").startswith("v4."), "these tests need Helm 4"
     os.mkdir("/var/tmp/bin")
-    os.symlink(Path(__file__).parents[2] / "addons/helm.sh", "/var/tmp/bin/helm")
+    os.symlink(Path(__file__).parents[2] / "kit/helm.sh", "/var/tmp/bin/helm")
     os.environ.update(REAL_HELM=shutil.which("helm"), PATH=f"/var/tmp/bin:{os.environ['PATH']}")
 
 
@@ -43,7 +41,7 @@ def start_cluster():
     sh("ip", "route", "add", "local", SERVICES, "dev", "lo")
     os.environ["GOGC"] = "400"
     lab.start_control_plane(f"--service-cluster-ip-range={SERVICES}", "--use-service-account-credentials")
-    for host in records.hosts(Path("build")):
+    for host in gpu_records.hosts(Path("build")):
         drivers.join(host)
 
     monitors = [api.new("monitoring.coreos.com/v1", kind, "any", "any") for kind in ("ServiceMonitor", "PodMonitor")]

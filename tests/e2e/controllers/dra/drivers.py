@@ -2,11 +2,11 @@
 
 import time
 
-import api
-import nodes
 from dra import published
 from dra.servers import SYSTEMS
 from jobs import kubelet, observe
+
+from kit import api, nodes
 
 GPU = "nvidia.com/gpu"
 # The hosts with GPUs, by name.

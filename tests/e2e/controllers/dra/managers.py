@@ -8,10 +8,10 @@ import functools
 import threading
 from pathlib import Path
 
-import api
 import yaml
 from jobs import kubelet, releases
 
+from kit import api
 from kit.namespaces import wait
 from kit.runner import sh
 

@@ -4,12 +4,10 @@ import json
 import re
 from pathlib import Path
 
-import api
 import lab
-import nodes
 from jobs import kubelet, ray_dashboard, releases
 
-from devices import records
+from kit import api, gpu_records, nodes
 from kit.namespaces import wait
 from kit.runner import aic, load, objects
 
@@ -72,7 +70,7 @@ def install():
     aic("build", "cluster.aic", "-o", "build")
     uninstall()
 
-    for host in records.hosts(Path("build")):
+    for host in gpu_records.hosts(Path("build")):
         nodes.join_host(host)
     apply(objects("build/kubernetes/nodes"))
     nodes.add_addon_pods(capacity()["addons"])

@@ -4,9 +4,9 @@ import json
 from collections.abc import Callable
 from typing import NamedTuple
 
-import api
 from jobs import bundle, kubelet, membership, observe, ray
 
+from kit import api
 from kit.namespaces import wait
 
 GANG_SCHEDULERS = ["volcano", "kai"]

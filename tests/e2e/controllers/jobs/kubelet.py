@@ -4,7 +4,7 @@ import itertools
 import re
 import time
 
-import api
+from kit import api
 
 # The latest state of every pod, by UID.
 pods = {}

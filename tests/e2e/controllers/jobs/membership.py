@@ -1,9 +1,9 @@
 """A member's own Jobs stay in the queue `team`, which has 8 of the 16 GPUs and borrows none."""
 
-import api
 import members
 from jobs import bundle, observe
 
+from kit import api
 from kit.namespaces import wait
 
 # The scheduler's name, and where a pod names its queue.

@@ -3,9 +3,9 @@
 import collections
 import time
 
-import api
 from jobs import bundle, kubelet, releases
 
+from kit import api
 from kit.namespaces import wait
 
 # Volcano and KAI start a scheduling cycle every second.

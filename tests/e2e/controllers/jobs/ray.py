@@ -2,9 +2,9 @@
 
 import subprocess
 
-import api
 from jobs import bundle, kubelet, observe, ray_dashboard, releases
 
+from kit import api
 from kit.namespaces import wait
 
 DASHBOARD_PORT = 8265

@@ -12,11 +12,11 @@ import subprocess
 from pathlib import Path
 from typing import NamedTuple
 
-import api
 import lab
 import yaml
 from jobs import ray_dashboard
 
+from kit import api
 from kit.namespaces import wait
 from kit.runner import load, sh
 

@@ -4,9 +4,9 @@ import random
 from pathlib import Path
 from typing import NamedTuple
 
-import api
 from jobs import bundle, observe
 
+from kit import api
 from kit.namespaces import wait
 
 FORMS = ["jobset", "jobset", "trainjob", "mpijob", "rayjob"]

@@ -7,7 +7,7 @@ import kubelet
 from rails import sriov_daemon
 from rails.programs import NO_LISTENERS, Program, arguments, config_files, environment, image_name
 
-from controllers import api
+from kit import api
 from kit.namespaces import inside, wait
 
 # Maps images to their commands.

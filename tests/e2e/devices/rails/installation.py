@@ -9,8 +9,8 @@ from rails.agents import CNI_IMAGES, Agents
 from rails.operators import NAMESPACE, Operators, is_established, scheduled_pods
 from rails.project import BUILD, NOT_RDMA, Project, chart_values
 
-from cluster.control_plane import kubectl
-from controllers import api
+from kit import api
+from kit.control_plane import kubectl
 from kit.namespaces import check
 from kit.runner import objects, sh
 

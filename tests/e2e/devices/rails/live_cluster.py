@@ -8,8 +8,7 @@ from rails.fabric import Fabric, check_traffic
 from rails.installation import Installation
 from rails.project import BUILD
 
-from cluster import control_plane
-from controllers import api
+from kit import api, control_plane
 from kit.runner import aic, objects
 
 

@@ -6,8 +6,7 @@ from rails import sriov_daemon
 from rails.live_cluster import Cluster
 from rails.project import BUILD, edit, use_case
 
-from cluster import charts, control_plane, restarts
-from controllers import api
+from kit import api, charts, control_plane, restarts
 from kit.namespaces import check
 from kit.runner import aic, objects
 

@@ -10,8 +10,8 @@ from rails.programs import NO_LISTENERS, Program, arguments, environment, image_
 from rails.project import chart_values
 from root import Root
 
-from cluster.control_plane import kubectl
-from controllers import api
+from kit import api
+from kit.control_plane import kubectl
 from kit.namespaces import check, wait
 from kit.runner import load, sh
 

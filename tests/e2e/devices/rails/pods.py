@@ -12,7 +12,7 @@ from rails.programs import container
 from rails.project import BUILD, rdma_resources
 from rails.server import links
 
-from controllers import api
+from kit import api
 from kit.namespaces import add_node, inside, wait
 from kit.runner import load
 from network.lab import STRICT_RP_FILTER

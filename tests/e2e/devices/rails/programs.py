@@ -2,7 +2,7 @@
 
 import re
 
-from controllers import api
+from kit import api
 
 # The programs share the lab's loopback interface, so their default ports would conflict.
 NO_LISTENERS = ["--metrics-bind-address=0", "--health-probe-bind-address=0"]

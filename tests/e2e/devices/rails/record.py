@@ -2,8 +2,7 @@
 
 import os
 
-from records import REPOSITORY
-
+from kit.gpu_records import REPOSITORY
 from kit.namespaces import check
 
 FILE = REPOSITORY / "tests/data/rail-resources.csv"

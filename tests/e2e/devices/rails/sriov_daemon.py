@@ -5,7 +5,7 @@ import time
 from rails.operators import NAMESPACE
 from rails.server import TOTAL_VFS
 
-from controllers import api
+from kit import api
 from kit.namespaces import ip
 
 SRIOV = "sriovnetwork.openshift.io/v1"

@@ -9,9 +9,8 @@ from rails.installation import Installation
 from rails.pods import Sandbox
 from rails.project import BUILD
 
-from cluster import control_plane
-from controllers import api
 from controllers import lab as job_controllers
+from kit import api, control_plane
 from kit.namespaces import check, failures
 from kit.runner import EXAMPLES, aic, objects
 

@@ -5,7 +5,7 @@ import shutil
 from pathlib import Path
 
 DIRECTORY = Path("/var/tmp/charts")
-WRAPPER = Path(__file__).resolve().parents[1] / "addons/helm.sh"
+WRAPPER = Path(__file__).resolve().with_name("helm.sh")
 
 
 def use(programs, *names):

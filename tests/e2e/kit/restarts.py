@@ -3,7 +3,7 @@
 import contextlib
 import time
 
-from cluster.control_plane import items
+from kit.control_plane import items
 from kit.runner import sh
 
 # Operators react after the installation has returned.

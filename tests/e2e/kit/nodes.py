@@ -3,10 +3,7 @@
 import time
 from pathlib import Path
 
-import api
-
-from cluster import control_plane
-from devices import records
+from kit import api, control_plane, gpu_records
 from kit.runner import sh
 
 DRA = "resource.k8s.io/v1"
@@ -22,7 +19,7 @@ def join(example=None):
     for name in CLASSES.values():
         selectors = [{"cel": {"expression": f"device.driver == '{driver(name)}'"}}]
         api.apply(api.new(DRA, "DeviceClass", name, spec={"selectors": selectors}))
-    for host in records.hosts(Path("build"), example):
+    for host in gpu_records.hosts(Path("build"), example):
         join_host(host)
     if Path("build/kubernetes/nodes/apply.sh").exists():
         sh("build/kubernetes/nodes/apply.sh")

@@ -7,7 +7,7 @@ import threading
 import time
 from pathlib import Path
 
-from devices import records
+from kit import gpu_records
 from kit.namespaces import wait
 from kit.runner import sh
 
@@ -61,7 +61,7 @@ def start(options="", manager=""):
 def join_nodes(example=None):
     """Registers the bundle's nodes, without the labels that the bundle must add."""
     nodes = []
-    for host in records.hosts(Path("build"), example):
+    for host in gpu_records.hosts(Path("build"), example):
         status = {key: host[key] for key in ("capacity", "allocatable")}
         node = new("Node", host["name"], spec={"taints": host["taints"]}, status=status)
         node["metadata"]["labels"] = {
