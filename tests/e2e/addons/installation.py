@@ -17,7 +17,8 @@ import pod_network
 from daemons import STATE, eventually
 
 from kit import api, control_plane, gpu_records, nodes
-from kit.runner import aic, objects
+from kit.bundle import objects
+from kit.runner import aic
 
 CHARTS = STATE / "charts"
 STACK = "kube-prometheus-stack"

@@ -13,7 +13,8 @@ import daemons
 import yaml
 from daemons import STATE, eventually
 
-from kit.runner import load, objects, sh
+from kit.bundle import load, objects
+from kit.runner import sh
 
 RELEASE = "kube-prometheus-stack"
 PROMETHEUS = "127.0.0.1:9090"

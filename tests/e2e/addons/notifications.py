@@ -17,7 +17,8 @@ from daemons import STATE, eventually
 from servers import Exporter, Receiver
 
 from kit import api, control_plane
-from kit.runner import aic, build, sh
+from kit.bundle import build
+from kit.runner import aic, sh
 from workloads import alerts
 
 SLACK = 'alerts { receiver = slack, secret = "hook" }'

@@ -19,7 +19,8 @@ from jobs import ray_dashboard
 from servers import serve
 
 from kit import api, restarts
-from kit.runner import aic, load
+from kit.bundle import load
+from kit.runner import aic
 
 DESIGN = Path(__file__).resolve().parents[1] / "controllers/jobs/designs/apply-twice.aic"
 IMAGE = "registry.example.com/app"

@@ -14,9 +14,10 @@ import pod_security
 import ready_devices
 
 from kit import control_plane
+from kit.bundle import build, examples, load
 from kit.control_plane import create, items, kubectl, new
 from kit.namespaces import wait
-from kit.runner import EXAMPLES, aic, build, examples, load, main, sh
+from kit.runner import EXAMPLES, aic, main, sh
 
 ORDER = [
     "namespaces",

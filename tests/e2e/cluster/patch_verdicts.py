@@ -11,9 +11,10 @@ from string import Template
 from seeded_patches import LEVELS, Case, Json, generate
 
 from kit import control_plane
+from kit.bundle import objects
 from kit.control_plane import create, kubectl
 from kit.namespaces import wait
-from kit.runner import aic, objects
+from kit.runner import aic
 
 RECORD = Path(__file__).resolve().parents[2] / "data/patch-verdicts.json"
 KINDS = ("Namespace", "ServiceAccount", "PriorityClass", "RuntimeClass", "Deployment")

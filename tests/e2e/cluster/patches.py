@@ -3,7 +3,8 @@
 import json
 from pathlib import Path
 
-from kit.runner import build, load, objects, sh
+from kit.bundle import build, load, objects
+from kit.runner import sh
 
 
 def pod(**fields):

@@ -7,8 +7,9 @@ import subprocess
 from pathlib import Path
 
 from kit import control_plane
+from kit.bundle import build
 from kit.control_plane import create, kubectl, new
-from kit.runner import aic, build
+from kit.runner import aic
 
 DESIGN = """use std
 cluster lab { kubernetes = "1.36", maintenance = [gpu[2]] }

@@ -24,7 +24,8 @@ import user_rights
 from dra import suite as dra_suite
 from jobs import suite
 
-from kit.runner import EXAMPLES, aic, build, examples, main
+from kit.bundle import build, examples
+from kit.runner import EXAMPLES, aic, main
 
 CASES = Path(__file__).with_name("cases")
 RECORDS = Path(__file__).resolve().parents[2] / "data/kueue-verdicts"

@@ -12,8 +12,9 @@ from pathlib import Path
 import yaml
 
 from kit import api, control_plane, nodes
+from kit.bundle import load
 from kit.namespaces import wait
-from kit.runner import aic, load, sh
+from kit.runner import aic, sh
 
 PROGRAMS = Path(os.environ["AIC_CONTROLLERS"])
 KUEUE = "kueue.x-k8s.io/v1beta2"

@@ -8,8 +8,8 @@ import lab
 import predictions
 
 from kit import api
+from kit.bundle import load
 from kit.namespaces import wait
-from kit.runner import load
 
 QUEUE = "kueue.x-k8s.io/queue-name"
 PRIORITY = "kueue.x-k8s.io/priority-class"

@@ -10,8 +10,9 @@ import members
 from members import QUEUE, TIME_LIMIT, in_pod, label, merged, running
 
 from kit import api
+from kit.bundle import load
 from kit.namespaces import wait
-from kit.runner import aic, load
+from kit.runner import aic
 
 DESIGNS = sorted(Path(__file__).with_name("ordinary").glob("*.aic"))
 

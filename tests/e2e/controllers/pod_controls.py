@@ -10,8 +10,9 @@ import members
 from members import merged
 
 from kit import api, control_plane, nodes
+from kit.bundle import build, examples, objects
 from kit.namespaces import wait
-from kit.runner import EXAMPLES, build, examples, objects
+from kit.runner import EXAMPLES
 
 CONTAINER = {
     "name": "main",

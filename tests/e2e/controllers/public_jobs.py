@@ -7,8 +7,8 @@ import lab
 import members
 from members import QUEUE, label, merged, running
 
+from kit.bundle import build, load
 from kit.namespaces import wait
-from kit.runner import build, load
 
 REQUIRED_SHARE = 0.8
 

@@ -15,8 +15,9 @@ from security_model import volume
 from user_rights import token_secret
 
 from kit import api, control_plane
+from kit.bundle import build
 from kit.namespaces import wait
-from kit.runner import aic, build, sh
+from kit.runner import aic, sh
 
 RELEASED = Path(__file__).resolve().parents[2] / "released/0.4.0"
 

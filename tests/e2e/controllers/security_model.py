@@ -7,8 +7,8 @@ import members
 from members import PRIORITY, QUEUE, TIME_LIMIT, in_pod, label, merged, named, running
 
 from kit import api
+from kit.bundle import build
 from kit.namespaces import wait
-from kit.runner import build
 
 LOGIN = ('kubernetes = "1.36"', 'kubernetes = "1.36", login {}')
 STAFF = "queue staff { pool = gpus, gpus = 0, priority = 100 }"

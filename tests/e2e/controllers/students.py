@@ -13,8 +13,9 @@ from pathlib import Path
 import lab
 
 from kit import api
+from kit.bundle import build, load
 from kit.namespaces import wait
-from kit.runner import aic, build, load, sh
+from kit.runner import aic, sh
 
 ISSUER = "https://127.0.0.1:8443"
 HOME = Path("build/users/s01")

@@ -11,8 +11,9 @@ from pod_controls import templates
 from security_model import CLAIM, LOGIN, as_jobset, volume
 
 from kit import api, control_plane, nodes
+from kit.bundle import build, load
 from kit.namespaces import wait
-from kit.runner import aic, build, load
+from kit.runner import aic
 
 CONTAINER = {"name": "main", "image": "registry.example.com/own:1"}
 EXPORT = {"server": "nas.test", "path": "/sets"}

@@ -4,7 +4,8 @@ import json
 import tempfile
 from pathlib import Path
 
-from kit.runner import aic, objects
+from kit.bundle import objects
+from kit.runner import aic
 
 
 class Bundle:

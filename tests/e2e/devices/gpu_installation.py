@@ -13,8 +13,9 @@ from rails.installation import join, update_pods
 from rails.programs import NO_LISTENERS, Program, environment
 
 from kit import api, charts, control_plane, gpu_records, restarts
+from kit.bundle import objects
 from kit.namespaces import wait
-from kit.runner import aic, objects, sh
+from kit.runner import aic, sh
 
 # The GPU settings of each pool. Different driver versions need NVIDIADriver objects.
 CASES = {

@@ -25,7 +25,8 @@ import shutil
 from functools import partial
 from pathlib import Path
 
-from kit.runner import build, load, objects, sh
+from kit.bundle import build, load, objects
+from kit.runner import sh
 
 POD_ADDRESS = "192.0.2.2/24"
 RAIL = "rail0"

@@ -15,8 +15,9 @@ from rails.project import DESIGN, Project, use_case
 from rails.server import links
 
 from kit import control_plane
+from kit.bundle import load
 from kit.namespaces import inside, wait
-from kit.runner import aic, load, sh
+from kit.runner import aic, sh
 
 API_PORT = 6443
 MANIFEST = "/etc/kubernetes/aic/kube-vip.yaml"

@@ -16,7 +16,8 @@ import yaml
 from charts import compact_crd
 from programs import STATE, SUPPLIED
 
-from kit.runner import objects, sh
+from kit.bundle import objects
+from kit.runner import sh
 
 HOST = "git.example.com"
 URL = f"https://{HOST}/cluster.git"

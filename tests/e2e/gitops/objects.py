@@ -4,7 +4,8 @@ import json
 from typing import NamedTuple
 
 from kit import api
-from kit.runner import load, sh
+from kit.bundle import load
+from kit.runner import sh
 
 JOBS = {"Job", "JobSet", "TrainJob"}
 DATA = {"Namespace", "CustomResourceDefinition", "PersistentVolumeClaim", "PersistentVolume", "Node"}

@@ -11,8 +11,9 @@ from pathlib import Path
 import yaml
 
 from kit import api
+from kit.bundle import objects
 from kit.namespaces import wait
-from kit.runner import objects, sh
+from kit.runner import sh
 
 SUPPLIED = Path(os.environ["AIC_GITOPS"])
 MOCKS = Path(__file__).with_name("mocks")

@@ -9,7 +9,8 @@ import programs
 import yaml
 
 from kit import api, control_plane, gpu_records, nodes
-from kit.runner import load, sh
+from kit.bundle import load
+from kit.runner import sh
 
 GATEWAY = "gateway.networking.k8s.io/v1"
 GPU_POLICY = ("nvidia.com/v1", "ClusterPolicy")

@@ -10,8 +10,9 @@ import dataplane
 import lab
 import operators
 
+from kit.bundle import build
 from kit.namespaces import wait
-from kit.runner import build, sh
+from kit.runner import sh
 from stock import applications, mirror, vllm_image
 from stock.user import get, play
 

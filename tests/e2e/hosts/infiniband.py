@@ -10,7 +10,8 @@ import lab
 import yaml
 from states import configure, stops
 
-from kit.runner import aic, load, sh
+from kit.bundle import load
+from kit.runner import aic, sh
 from stock.user import edit, play
 
 RULES = "/etc/udev/rules.d/70-aic-infiniband.rules"

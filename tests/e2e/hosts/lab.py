@@ -12,8 +12,9 @@ from pathlib import Path
 
 import operators
 
+from kit.bundle import load
 from kit.namespaces import wait
-from kit.runner import load, sh
+from kit.runner import sh
 from stock import WORK, applications, mirror, user
 
 HERE = Path(__file__).resolve().parent

@@ -13,7 +13,8 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from kit.runner import load, objects, sh
+from kit.bundle import load, objects
+from kit.runner import sh
 from stock import mirror
 from stock.user import HOME
 

@@ -7,8 +7,9 @@ from pathlib import Path
 import lab
 from clusters import one_host, three
 
+from kit.bundle import load
 from kit.namespaces import wait
-from kit.runner import aic, load, sh
+from kit.runner import aic, sh
 from stock import mirror, user
 from stock.user import edit, play
 

@@ -11,8 +11,9 @@ import lab
 import operators
 
 from kit import restarts
+from kit.bundle import load
 from kit.namespaces import wait
-from kit.runner import EXAMPLES, load, sh
+from kit.runner import EXAMPLES, sh
 from stock import applications, mirror
 from stock.user import edit, get, play
 

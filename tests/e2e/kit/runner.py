@@ -1,17 +1,15 @@
-"""Runs named tests, each in its own namespaces, and builds designs for them."""
+"""Runs named tests, each in its own namespaces."""
 
 import fnmatch
 import os
-import shutil
 import subprocess
 import sys
 from pathlib import Path
 
-import yaml
-
 from kit.namespaces import isolate
 
-EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
+REPOSITORY = Path(__file__).resolve().parents[3]
+EXAMPLES = REPOSITORY / "examples"
 
 
 def sh(*command, stdin=None, cwd=None, codes=(0,)):
@@ -22,34 +20,6 @@ def sh(*command, stdin=None, cwd=None, codes=(0,)):
 
 def aic(*arguments, codes=(0,)):
     return sh(os.environ["AIC"], *arguments, codes=codes)
-
-
-def build(example, edits=(), extra=""):
-    """Builds a changed copy of an example in the current directory."""
-    shutil.copytree(EXAMPLES / example, ".", dirs_exist_ok=True, ignore=shutil.ignore_patterns("build"))
-    text = Path("cluster.aic").read_text()
-    for old, new in edits:
-        assert old in text, old
-        text = text.replace(old, new)
-    Path("cluster.aic").write_text(f"{text}\n{extra}\n")
-    aic("build", "cluster.aic", "-o", "build")
-
-
-def load(text):
-    return [item for item in yaml.load_all(text, yaml.CSafeLoader) if item]
-
-
-def objects(directory):
-    return [
-        item
-        for file in sorted(Path(directory).rglob("*.yaml"))
-        if file.name != "kustomization.yaml"
-        for item in load(file.read_text())
-    ]
-
-
-def examples():
-    return [path.parent.name for path in sorted(EXAMPLES.glob("*/cluster.aic"))]
 
 
 def main(tests):

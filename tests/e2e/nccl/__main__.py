@@ -12,7 +12,8 @@ from mocks import cpuid, supports_gpudirect
 from program import NO_SHORTCUTS, Nccl
 from seeded import seeded_hosts
 
-from kit.runner import aic, main, objects
+from kit.bundle import objects
+from kit.runner import aic, main
 
 DATA = Path(__file__).resolve().parents[2] / "data"
 RECORD = DATA / "nccl/hosts.jsonl"

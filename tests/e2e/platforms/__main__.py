@@ -10,7 +10,8 @@ import rancher
 import talos
 import verdicts
 
-from kit.runner import EXAMPLES, aic, build, main
+from kit.bundle import build
+from kit.runner import EXAMPLES, aic, main
 
 DESIGNS = Path(__file__).resolve().parent / "designs"
 PLATFORMS = {"talos": talos, "k3s": rancher, "rke2": rancher, "eks": eks}

@@ -9,8 +9,9 @@ import nodes
 import talosctl
 from hardware import GB, Disk, machine_of
 
+from kit.bundle import build
 from kit.control_plane import kubectl
-from kit.runner import aic, build, sh
+from kit.runner import aic, sh
 
 INPUTS = ["control-plane/*.yaml", "hosts/*/patch.yaml", "hosts/*/machines.yaml"]
 INSTALLER = Disk("installer", 32 * GB, "usb")

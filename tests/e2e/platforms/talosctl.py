@@ -3,7 +3,8 @@
 import re
 from pathlib import Path
 
-from kit.runner import load, sh
+from kit.bundle import load
+from kit.runner import sh
 
 SETUP = Path("/var/tmp/talos-setup")
 

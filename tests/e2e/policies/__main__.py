@@ -19,7 +19,8 @@ import flows
 from analyzer import Connectivity
 from flows import Pod
 
-from kit.runner import EXAMPLES, aic, build, examples, main, objects
+from kit.bundle import build, examples, objects
+from kit.runner import EXAMPLES, aic, main
 
 NAME = "app.kubernetes.io/name"
 MANAGED = {"app.kubernetes.io/managed-by": "aic"}

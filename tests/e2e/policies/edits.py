@@ -9,7 +9,7 @@ from pathlib import Path
 
 import yaml
 
-from kit.runner import load
+from kit.bundle import load
 
 PEERS = {"ingress": "from", "egress": "to"}
 

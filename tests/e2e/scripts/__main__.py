@@ -14,7 +14,8 @@ import scenarios as s
 from injection import FALSE_SUCCESS, Scenario, Trial
 from machine import Machine
 
-from kit.runner import aic, build, main
+from kit.bundle import build
+from kit.runner import aic, main
 
 
 def inject_all(scenarios):

@@ -9,8 +9,9 @@ from pathlib import Path
 from machine import ROOT, Machine
 from scenarios import K3S
 
+from kit.bundle import build
 from kit.namespaces import wait
-from kit.runner import EXAMPLES, build, sh
+from kit.runner import EXAMPLES, sh
 
 SECRET = 'se/cr+et"key'
 ENDPOINT = "http://127.0.0.1:9000"

@@ -3,7 +3,8 @@
 from machine import ROOT, Machine
 from scenarios import AGENT, K3S_SERVER
 
-from kit.runner import build, sh
+from kit.bundle import build
+from kit.runner import sh
 
 CERTIFICATE = "/var/lib/rancher/k3s/agent/client-kubelet.crt"
 

@@ -8,7 +8,8 @@ from pathlib import Path
 
 from engines import COMMANDS
 
-from kit.runner import aic, objects
+from kit.bundle import objects
+from kit.runner import aic
 
 SECRET = "value-of-every-secret"
 LEADER = "leader"

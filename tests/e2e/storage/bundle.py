@@ -3,7 +3,8 @@
 import json
 from pathlib import Path
 
-from kit.runner import aic, objects
+from kit.bundle import objects
+from kit.runner import aic
 
 COMMON = """use std
 cluster lab { kubernetes = "1.36" }

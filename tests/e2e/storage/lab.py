@@ -13,7 +13,8 @@ import kubelet
 import machines
 
 from kit import api, charts, control_plane, restarts
-from kit.runner import aic, objects, sh
+from kit.bundle import objects
+from kit.runner import aic, sh
 
 
 def reconnecting(call):

@@ -10,8 +10,9 @@ from pathlib import Path
 
 import stages
 
+from kit.bundle import build
 from kit.namespaces import add_node, inside, ip, wait
-from kit.runner import aic, build, main, sh
+from kit.runner import aic, main, sh
 
 DESIGN = """use std
 cluster test { kubernetes = "1.36", existing = [kubernetes] }

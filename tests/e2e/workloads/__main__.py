@@ -9,8 +9,9 @@ from pathlib import Path
 import alerts
 from pods import connect, output, pod_specs, start
 
+from kit.bundle import build, objects
 from kit.namespaces import inside, wait
-from kit.runner import build, main, objects, sh
+from kit.runner import main, sh
 
 TRAINED = "ranks 2, loss 0.000"
 TORCHRUN = '["torchrun", "--no-python", "python", "-c"]'

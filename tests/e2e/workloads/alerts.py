@@ -4,7 +4,8 @@ import json
 import re
 from pathlib import Path
 
-from kit.runner import aic, build, objects, sh
+from kit.bundle import build, objects
+from kit.runner import aic, sh
 
 
 def sanitize(name):

@@ -11,8 +11,9 @@ from jobs import bundle
 from members import in_pod, merged
 
 from kit import api
+from kit.bundle import load
 from kit.namespaces import wait
-from kit.runner import aic, load, sh
+from kit.runner import aic, sh
 
 
 def and_plugin():

@@ -13,7 +13,8 @@ from dra import drivers, managers
 from jobs import kubelet, releases
 
 from kit import api, control_plane, gpu_records
-from kit.runner import aic, objects, sh
+from kit.bundle import objects
+from kit.runner import aic, sh
 
 CHARTS = Path("/var/tmp/charts")
 REAL_CHARTS = ["kueue", "jobset", "lws", "dra-driver-nvidia-gpu", "dranet"]

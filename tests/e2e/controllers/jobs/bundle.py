@@ -8,8 +8,9 @@ import lab
 from jobs import kubelet, ray_dashboard, releases
 
 from kit import api, gpu_records, nodes
+from kit.bundle import load, objects
 from kit.namespaces import wait
-from kit.runner import aic, load, objects
+from kit.runner import aic
 
 VOLCANO = "scheduling.volcano.sh/v1beta1"
 # Owners come before the objects that they create.

@@ -17,8 +17,9 @@ import yaml
 from jobs import ray_dashboard
 
 from kit import api
+from kit.bundle import load
 from kit.namespaces import wait
-from kit.runner import load, sh
+from kit.runner import sh
 
 STATE = Path("/var/tmp")
 CERTIFICATES = "/var/tmp/certs"

@@ -10,9 +10,10 @@ from rails.operators import NAMESPACE, Operators, is_established, scheduled_pods
 from rails.project import BUILD, NOT_RDMA, Project, chart_values
 
 from kit import api
+from kit.bundle import objects
 from kit.control_plane import kubectl
 from kit.namespaces import check
-from kit.runner import objects, sh
+from kit.runner import sh
 
 IPAM = "nv-ipam.nvidia.com/v1alpha1"
 POOL_CRDS = ["ippools.nv-ipam.nvidia.com", "cidrpools.nv-ipam.nvidia.com"]

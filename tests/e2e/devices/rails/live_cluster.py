@@ -9,7 +9,8 @@ from rails.installation import Installation
 from rails.project import BUILD
 
 from kit import api, control_plane
-from kit.runner import aic, objects
+from kit.bundle import objects
+from kit.runner import aic
 
 
 class Cluster:

@@ -7,8 +7,9 @@ from rails.live_cluster import Cluster
 from rails.project import BUILD, edit, use_case
 
 from kit import api, charts, control_plane, restarts
+from kit.bundle import objects
 from kit.namespaces import check
-from kit.runner import aic, objects
+from kit.runner import aic
 
 # The chart and the Network Operator must create the CRDs of these API groups.
 REAL_GROUPS = re.compile(r"mellanox|sriovnetwork|nv-ipam|cni\.cncf")

@@ -11,9 +11,10 @@ from rails.project import chart_values
 from root import Root
 
 from kit import api
+from kit.bundle import load
 from kit.control_plane import kubectl
 from kit.namespaces import check, wait
-from kit.runner import load, sh
+from kit.runner import sh
 
 NAMESPACE = "nvidia-network-operator"
 WEBHOOK_PORT = 9445

@@ -13,8 +13,8 @@ from rails.project import BUILD, rdma_resources
 from rails.server import links
 
 from kit import api
+from kit.bundle import load
 from kit.namespaces import add_node, inside, wait
-from kit.runner import load
 from network.lab import STRICT_RP_FILTER
 
 NETWORKS, RESOURCE = "k8s.v1.cni.cncf.io/networks", "k8s.v1.cni.cncf.io/resourceName"

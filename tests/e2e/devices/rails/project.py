@@ -7,7 +7,8 @@ from pathlib import Path
 
 from rails.ports import End, cabled_ports, other_port
 
-from kit.runner import aic, load, objects
+from kit.bundle import load, objects
+from kit.runner import aic
 from network.lab import rows
 
 CASES = Path(__file__).resolve().parents[1] / "cases"

@@ -9,8 +9,9 @@ from rails.fabric import check_traffic_between_rails
 from rails.live_cluster import Cluster
 from rails.project import BUILD, CASES, edit, extend, use_case
 
+from kit.bundle import examples
 from kit.namespaces import check, failures
-from kit.runner import EXAMPLES, aic, examples, sh
+from kit.runner import EXAMPLES, aic, sh
 
 MODES = ["sriov", "shared", "host_device"]
 SECOND_FABRIC = """

@@ -11,8 +11,9 @@ from rails.project import BUILD
 
 from controllers import lab as job_controllers
 from kit import api, control_plane
+from kit.bundle import objects
 from kit.namespaces import check, failures
-from kit.runner import EXAMPLES, aic, objects
+from kit.runner import EXAMPLES, aic
 
 PODS, RAILS = 4, 8
 
