@@ -16,6 +16,7 @@ import pod_network
 from daemons import STATE, eventually
 
 from kit import api
+from kit.bundle import edit
 from kit.runner import sh
 
 HOST, PEBBLE = "chat.example.com", "acme.example.com"
@@ -89,7 +90,7 @@ def from_own_ca():
     serves_certificate_of(create_own_ca())
     installation.install_again()
 
-    designs.edit(OWN_CA, ACME)
+    edit(OWN_CA, ACME)
     installation.run_rollout_script()
     assert "Pebble" in stored_issuer(), f"the script has ended, but the certificate still has {stored_issuer()}"
     serves_certificate_of(root)

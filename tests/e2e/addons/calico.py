@@ -5,6 +5,7 @@ import installation
 from daemons import eventually
 
 from kit import api
+from kit.bundle import edit
 
 LINK_MTU = 1500
 VXLAN_HEADER = 50
@@ -46,12 +47,12 @@ def encapsulation():
     installation.install()
     settles_with(vxlan="Always", ipip="Never", backend="vxlan", mtu=LINK_MTU - VXLAN_HEADER)
 
-    designs.edit("= vxlan", "= none")
+    edit("= vxlan", "= none")
     installation.roll_out()
     assert observe()["backend"] == "bird", "the tunnel was removed before the agents used BGP"
     settles_with(vxlan="Never", ipip="Never", backend="bird", mtu=LINK_MTU)
 
-    designs.edit("= none", "= vxlan")
+    edit("= none", "= vxlan")
     installation.roll_out()
     settles_with(vxlan="Always", ipip="Never", backend="vxlan", mtu=LINK_MTU - VXLAN_HEADER)
 

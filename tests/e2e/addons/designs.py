@@ -1,10 +1,8 @@
 """Writes and builds the small designs of this lab."""
 
-from pathlib import Path
-
+from kit.bundle import DESIGN
 from kit.runner import aic
 
-DESIGN = Path("cluster.aic")
 HOSTS = """
 host cp[3] : server_1u
 host node[2] : server_4u { gpu = l40s, gpus = 8 }
@@ -23,9 +21,3 @@ def write(*declarations, settings="", pool="gpus"):
 def build(*declarations, **options):
     write(*declarations, **options)
     aic("build")
-
-
-def edit(old, new):
-    text = DESIGN.read_text()
-    assert old in text, old
-    DESIGN.write_text(text.replace(old, new))

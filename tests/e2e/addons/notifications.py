@@ -17,7 +17,7 @@ from daemons import STATE, eventually
 from servers import Exporter, Receiver
 
 from kit import api, control_plane
-from kit.bundle import build
+from kit.bundle import build, edit
 from kit.runner import aic, sh
 from workloads import alerts
 
@@ -134,7 +134,7 @@ def provision_volumes():
 def installed_with_volume():
     """install.sh applies the StorageClass after the chart, so Helm must not wait for Prometheus's pod."""
     designs.write("storage disk : local_path")
-    designs.edit("node[2]", "node[1]")
+    edit("node[2]", "node[1]")
     aic("build")
     installation.start(installation.STACK)
     daemons.repeat(provision_volumes)

@@ -9,6 +9,7 @@ from daemons import eventually
 from installation import pods
 
 from kit import api
+from kit.bundle import edit
 
 HPA = ("autoscaling/v2", "HorizontalPodAutoscaler")
 AUTOSCALE = "autoscale { min = 6, max = 12, metric = requests, target = 10 }"
@@ -53,7 +54,7 @@ def begin():
 def add_and_remove(apply):
     original, history = begin()
 
-    designs.edit("replicas = 8", f"replicas = 8\n  {AUTOSCALE}")
+    edit("replicas = 8", f"replicas = 8\n  {AUTOSCALE}")
     apply()
     assert eventually(lambda: api.condition(api.items(*HPA)[0], "AbleToScale"))
     installation.install_again()
@@ -61,18 +62,18 @@ def add_and_remove(apply):
     assert pods("llm") == original, "the pods were replaced"
 
     # The HPA now writes the number through the scale subresource.
-    designs.edit("min = 6", "min = 9")
+    edit("min = 6", "min = 9")
     apply()
     scaled = has_pods(9)
     assert has_used_scale()
     installation.install_again()
 
-    designs.edit(AUTOSCALE.replace("min = 6", "min = 9"), "")
-    designs.edit("replicas = 8", "replicas = 7")
+    edit(AUTOSCALE.replace("min = 6", "min = 9"), "")
+    edit("replicas = 8", "replicas = 7")
     apply()
     assert has_pods(7) < scaled and not api.items(*HPA)
 
-    designs.edit("replicas = 7", "replicas = 10")
+    edit("replicas = 7", "replicas = 10")
     apply()
     has_pods(10)
     assert list(dict.fromkeys(history)) == [8, 9, 7, 10], history
@@ -82,12 +83,12 @@ def remove_unused():
     """`autoscale` replaces `replicas`. The HPA never writes the number, so only the hand-over owns it."""
     original, history = begin()
 
-    designs.edit("replicas = 8", AUTOSCALE)
+    edit("replicas = 8", AUTOSCALE)
     installation.roll_out()
     assert pods("llm") == original, "the pods were replaced"
     assert not has_used_scale()
 
-    designs.edit(AUTOSCALE, "replicas = 7")
+    edit(AUTOSCALE, "replicas = 7")
     installation.roll_out()
     has_pods(7)
     installation.install_again()

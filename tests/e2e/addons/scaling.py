@@ -14,6 +14,7 @@ from replicas import HPA
 from servers import Exporter
 
 from kit import api
+from kit.bundle import edit
 from kit.runner import sh
 
 RUNNING, WAITING = "vllm:num_requests_running", "vllm:num_requests_waiting"
@@ -166,7 +167,7 @@ def change_controller():
     running = grow_to(7)
 
     for old, new in (("hpa", "keda"), ("keda", "hpa")):
-        designs.edit(f"controller = {old}", f"controller = {new}")
+        edit(f"controller = {old}", f"controller = {new}")
         installation.roll_out()
         installation.install_again()
         assert pods("llm") == running, history

@@ -19,7 +19,7 @@ from jobs import ray_dashboard
 from servers import serve
 
 from kit import api, restarts
-from kit.bundle import load
+from kit.bundle import edit, load
 from kit.runner import aic
 
 DESIGN = Path(__file__).resolve().parents[1] / "controllers/jobs/designs/apply-twice.aic"
@@ -35,10 +35,10 @@ RAY_DASHBOARD_PORT = 8265
 
 def start(scheduler):
     shutil.copy(DESIGN, designs.DESIGN)
-    designs.edit("scheduler = kube", f"scheduler = {scheduler}")
+    edit("scheduler = kube", f"scheduler = {scheduler}")
     if scheduler == "volcano":
         # The TrainJob also creates a JobSet.
-        designs.edit("form = jobset", "form = volcano")
+        edit("form = jobset", "form = volcano")
     aic("build")
 
     shutil.copytree(SUPPLIED / "charts/mpi-operator", github.REPOSITORIES / "kubeflow/mpi-operator/manifests")

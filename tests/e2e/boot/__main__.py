@@ -13,6 +13,7 @@ from pathlib import Path
 import lab
 import verdicts
 
+from kit.bundle import read_plan
 from kit.namespaces import wait
 from kit.runner import aic, main, sh
 from stock import user
@@ -82,7 +83,7 @@ def plan_does_not_exceed_allocatable():
         number, unit = re.fullmatch(r"(\d+)(\w*)", text).groups()
         return int(number) * {"": 1, "Ki": 2**10, "Mi": 2**20, "Gi": 2**30}[unit]
 
-    for host in json.loads(Path("build/plan.json").read_text())["hosts"]:
+    for host in read_plan()["hosts"]:
         real = get("node", host["name"])["status"]["allocatable"]
         # The design declares no boot disk.
         for resource in host["allocatable"].keys() - {"ephemeral-storage"}:

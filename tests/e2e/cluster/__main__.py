@@ -2,7 +2,6 @@
 
 import collections
 import functools
-import json
 import os
 import re
 import shutil
@@ -14,7 +13,7 @@ import pod_security
 import ready_devices
 
 from kit import control_plane
-from kit.bundle import build, examples, load
+from kit.bundle import build, capacity, examples, load, read_plan
 from kit.control_plane import create, items, kubectl, new
 from kit.namespaces import wait
 from kit.runner import EXAMPLES, aic, main, sh
@@ -57,7 +56,7 @@ def create_addon_pods():
         return new("Pod", name, spec={"containers": containers, **spec})
 
     daemons, pods = collections.defaultdict(list), []
-    for addon in json.loads(aic("capacity", "cluster.aic", "--format", "json", codes=(0, 1)))["addons"]:
+    for addon in capacity()["addons"]:
         assert len(addon["placed"]) == addon["pods"], addon
         for host in addon["placed"]:
             if addon["kind"] == "DaemonSet":
@@ -129,7 +128,7 @@ def test_bundle(example, edits=()):
     for path in directories:
         apply(path)
     assert wait(lambda: not unscheduled(), 90), unscheduled()[:3]
-    for queue in json.loads(Path("build/plan.json").read_text())["queues"][:1]:
+    for queue in read_plan()["queues"][:1]:
         check_access(queue)
 
 

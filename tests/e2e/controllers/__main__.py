@@ -24,7 +24,7 @@ import user_rights
 from dra import suite as dra_suite
 from jobs import suite
 
-from kit.bundle import build, examples
+from kit.bundle import build, diagnostics, examples
 from kit.runner import EXAMPLES, aic, main
 
 CASES = Path(__file__).with_name("cases")
@@ -36,10 +36,6 @@ NEVER = ["AIC1002", "AIC1003", "AIC1005", "AIC1109"]
 def enter(name):
     os.makedirs(f"/var/tmp/project/{name}")
     os.chdir(f"/var/tmp/project/{name}")
-
-
-def diagnostics():
-    return json.loads(aic("check", "--format", "json", codes=(0, 1)))["diagnostics"]
 
 
 def compare(order):

@@ -4,9 +4,9 @@ import functools
 import json
 import os
 import shutil
-import subprocess
 from pathlib import Path
 
+from kit.bundle import diagnostics
 from kit.runner import main, sh
 
 HERE = Path(__file__).resolve().parent
@@ -14,11 +14,7 @@ REPOSITORY = HERE.parents[2]
 
 
 def of_command_line():
-    result = subprocess.run(
-        [os.environ["AIC"], "check", "--format", "json"], capture_output=True, text=True, check=False
-    )
-    found = json.loads(result.stdout)["diagnostics"]
-    labels = ((d, next(x for x in d["labels"] if not x["file"].startswith("std/"))) for d in found)
+    labels = ((d, next(x for x in d["labels"] if not x["file"].startswith("std/"))) for d in diagnostics())
     return sorted({f"{label['file']}:{label['start']['line']}:{d['code']}" for d, label in labels})
 
 

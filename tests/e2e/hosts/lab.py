@@ -2,7 +2,6 @@
 
 import contextlib
 import ipaddress
-import json
 import os
 import re
 import signal
@@ -12,7 +11,7 @@ from pathlib import Path
 
 import operators
 
-from kit.bundle import load
+from kit.bundle import install_plan, load
 from kit.namespaces import wait
 from kit.runner import sh
 from stock import WORK, applications, mirror, user
@@ -216,7 +215,7 @@ def start():
     """Starts one fresh host for each node of the bundle in `build`. The user has logged in to each."""
     user.start()
     mirror.start()
-    plan = json.loads(Path("build/hosts/install-plan.json").read_text())
+    plan = install_plan()
     pool = None
     for line in Path("build/ansible/inventory.ini").read_text().splitlines():
         if line.startswith("aic_pool="):

@@ -1,5 +1,6 @@
 """Edits and builds the design in the current directory, and reads its bundle."""
 
+import json
 import shutil
 from pathlib import Path
 
@@ -7,15 +8,22 @@ import yaml
 
 from kit.runner import EXAMPLES, aic
 
+DESIGN = Path("cluster.aic")
+
+
+def edit(old, new, file=DESIGN):
+    text = Path(file).read_text()
+    assert old in text, old
+    Path(file).write_text(text.replace(old, new))
+
 
 def build(example, edits=(), extra=""):
     """Builds a changed copy of an example in the current directory."""
     shutil.copytree(EXAMPLES / example, ".", dirs_exist_ok=True, ignore=shutil.ignore_patterns("build"))
-    text = Path("cluster.aic").read_text()
     for old, new in edits:
-        assert old in text, old
-        text = text.replace(old, new)
-    Path("cluster.aic").write_text(f"{text}\n{extra}\n")
+        edit(old, new)
+
+    DESIGN.write_text(f"{DESIGN.read_text()}\n{extra}\n")
     aic("build", "cluster.aic", "-o", "build")
 
 
@@ -34,3 +42,23 @@ def objects(directory):
 
 def examples():
     return [path.parent.name for path in sorted(EXAMPLES.glob("*/cluster.aic"))]
+
+
+def read_plan(bundle="build"):
+    return json.loads(Path(bundle, "plan.json").read_text())
+
+
+def planned_nodes(bundle="build"):
+    return [host for host in read_plan(bundle)["hosts"] if host["pool"]]
+
+
+def install_plan():
+    return json.loads(Path("build/hosts/install-plan.json").read_text())
+
+
+def diagnostics():
+    return json.loads(aic("check", "--format", "json", codes=(0, 1)))["diagnostics"]
+
+
+def capacity():
+    return json.loads(aic("capacity", "--format", "json", codes=(0, 1)))

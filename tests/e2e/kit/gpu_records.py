@@ -4,6 +4,7 @@ import hashlib
 import json
 import re
 
+from kit.bundle import planned_nodes
 from kit.runner import EXAMPLES
 
 REPOSITORY = EXAMPLES.parent
@@ -45,7 +46,7 @@ def use_record(host, node):
 
 def hosts(bundle, example=None):
     """The plan's nodes. For an example, GPU resources and labels are the recorded results of NVIDIA's programs."""
-    planned = [host for host in json.loads((bundle / "plan.json").read_text())["hosts"] if host["pool"]]
+    planned = planned_nodes(bundle)
     if not example:
         return planned
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from lab import Lab, rows
 from packets import Endpoint, probe
 
+from kit.bundle import read_plan
 from kit.namespaces import check, failures, ip, isolate, sysctl, wait
 
 SITE = "198.51.100.1"  # An address of the test host `site`, behind the gateway.
@@ -104,7 +105,7 @@ def main(bundle, name, plane, vlan):
     subprocess.run(["install", "-d", "-o", "frr", "-g", "frr", "/run/frr"], check=True)
     design = json.loads((bundle / "design.json").read_text())
     fabric = next(fabric for fabric in design["fabrics"] if fabric["name"] == name)
-    plan = next(plan for plan in json.loads((bundle / "plan.json").read_text())["fabrics"] if plan["name"] == name)
+    plan = next(plan for plan in read_plan(bundle)["fabrics"] if plan["name"] == name)
     addresses = {row["address"]: row for row in rows(bundle / "network/addresses.csv")}
     lab = Lab(bundle, name, plane, int(vlan) or None)
     ends = []

@@ -12,6 +12,7 @@ import kubelet
 import nodes
 import yaml
 
+from kit.bundle import planned_nodes
 from kit.namespaces import wait
 
 INPUTS = ["cluster/eksctl.yaml"]
@@ -88,7 +89,7 @@ def check_zones(account):
     assert used <= set(account.zones), f"the account lacks one of the zones {used}"
 
     is_random = "setting availability zones to" in LOG.read_text()
-    for host in nodes.planned():
+    for host in planned_nodes():
         wanted = host["labels"].get("topology.kubernetes.io/zone")
         if not wanted:
             continue

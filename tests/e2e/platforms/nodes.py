@@ -1,12 +1,10 @@
 """Starts a control plane that restricts kubelets, and compares the registered nodes with the plan."""
 
-import json
-from pathlib import Path
-
 import kubelet
 from hardware import quantity
 
 from kit import control_plane
+from kit.bundle import planned_nodes
 from kit.runner import sh
 
 # Each distribution sets this label itself.
@@ -18,13 +16,9 @@ def start_control_plane(api_server=(), manager=()):
     control_plane.start(" ".join([*restricted, *api_server]), " ".join(manager))
 
 
-def planned():
-    return [host for host in json.loads(Path("build/plan.json").read_text())["hosts"] if host["pool"]]
-
-
 def sample(role=lambda host: None):
     """One host for each combination of pool, system and role."""
-    return list({(host["pool"], host["system"], role(host)): host for host in reversed(planned())}.values())
+    return list({(host["pool"], host["system"], role(host)): host for host in reversed(planned_nodes())}.values())
 
 
 def taint_set(taints):

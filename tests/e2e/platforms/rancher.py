@@ -1,12 +1,13 @@
 """Gives the settings for k3s and RKE2 to the upstream control plane and kubelet."""
 
-import json
 from pathlib import Path
 
 import hardware
 import kubelet
 import nodes
 import yaml
+
+from kit.bundle import install_plan
 
 INPUTS = [
     "control-plane/config.yaml",
@@ -16,10 +17,6 @@ INPUTS = [
     "hosts/*/kubelet.yaml",
 ]
 KUBELET_FLAGS = {"node-label": "--node-labels", "node-taint": "--register-with-taints"}
-
-
-def install_plan():
-    return json.loads(Path("build/hosts/install-plan.json").read_text())
 
 
 def role(host):

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import render
 
+from kit.bundle import edit
 from kit.runner import aic, main, sh
 
 RENDER = ("--render", "--charts", "../charts")
@@ -31,20 +32,14 @@ SITES = {
 }
 
 
-def edit(file: str, old: str, new: str) -> None:
-    text = Path(file).read_text()
-    assert old in text, old
-    Path(file).write_text(text.replace(old, new))
-
-
 def commit_project(site: Site) -> None:
     shutil.copytree(Path(__file__).with_name("project"), ".", dirs_exist_ok=True)
-    edit("cluster.aic", "kubeadm, gitops = none", f"{site.distribution}, gitops = {site.gitops}")
+    edit("kubeadm, gitops = none", f"{site.distribution}, gitops = {site.gitops}")
 
     if site.has_remote_chart:
         sh("helm", "package", "chart", "--destination", "../charts")
         shutil.rmtree("chart")
-        edit("cluster.aic", '"./chart"', '"hub", repository = "https://charts.example.com", version = "0.5.0"')
+        edit('"./chart"', '"hub", repository = "https://charts.example.com", version = "0.5.0"')
 
     aic("lock")
     sh("git", "init")
@@ -65,17 +60,17 @@ def passes_only_if_rendered(changed: str) -> None:
 
 
 def footer() -> None:
-    edit("hub.yaml", "docs.example.com", "docs.example.com/quotas")
+    edit("docs.example.com", "docs.example.com/quotas", "hub.yaml")
     passes_only_if_rendered("ConfigMap hub/hub")
 
 
 def runners() -> None:
-    edit("hub.yaml", "maxRunners: 1", "maxRunners: 2")
+    edit("maxRunners: 1", "maxRunners: 2", "hub.yaml")
     passes_only_if_rendered("Deployment hub/hub")
 
 
 def persistence() -> None:
-    edit("hub.yaml", "enabled: true", "enabled: false")
+    edit("enabled: true", "enabled: false", "hub.yaml")
     aic("review", codes=FAILS)
     aic("review", *RENDER, "--allow", "unknown", codes=FAILS)
 
@@ -85,7 +80,7 @@ def persistence() -> None:
 
 def random_values() -> None:
     """The unused value makes `aic` render the chart, which generates another cookie each time."""
-    edit("hub.yaml", "maxRunners: 1", "maxRunners: 1\nunused: 1")
+    edit("maxRunners: 1", "maxRunners: 1\nunused: 1", "hub.yaml")
 
     report = rendered_diff(PASSES)
     assert report["impact"] == "none", report
@@ -93,8 +88,8 @@ def random_values() -> None:
 
 
 def credentials() -> None:
-    edit("hub.yaml", "canary-", "canary-new-")
-    edit("hub.yaml", "73019465", "73019466")
+    edit("canary-", "canary-new-", "hub.yaml")
+    edit("73019465", "73019466", "hub.yaml")
 
     for options, codes in [((), FAILS), (RENDER, PASSES)]:
         reports = [

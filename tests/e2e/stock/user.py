@@ -8,6 +8,7 @@ import subprocess
 import time
 from pathlib import Path
 
+from kit import bundle
 from kit.runner import aic, sh
 
 from . import WORK, mirror
@@ -36,9 +37,7 @@ def log_in(address):
 
 
 def edit(old, new):
-    text = Path("cluster.aic").read_text()
-    assert old in text, old
-    Path("cluster.aic").write_text(text.replace(old, new))
+    bundle.edit(old, new)
     aic("build")
 
 

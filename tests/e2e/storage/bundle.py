@@ -1,9 +1,8 @@
 """Builds a design in the current directory, and reads its bundle."""
 
-import json
 from pathlib import Path
 
-from kit.bundle import objects
+from kit.bundle import install_plan, objects, read_plan
 from kit.runner import aic
 
 COMMON = """use std
@@ -21,16 +20,8 @@ def build(declarations):
     aic("build")
 
 
-def plan():
-    return json.loads(Path("build/plan.json").read_text())
-
-
-def install_plan():
-    return json.loads(Path("build/hosts/install-plan.json").read_text())
-
-
 def hosts():
-    return {host["name"]: host for host in plan()["hosts"]}
+    return {host["name"]: host for host in read_plan()["hosts"]}
 
 
 def disk_sizes(host, name):

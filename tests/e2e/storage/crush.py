@@ -9,6 +9,7 @@ from typing import NamedTuple
 import bundle
 from containers import DEBIAN
 
+from kit.bundle import read_plan
 from kit.runner import sh
 
 LEVELS = {"zone": "topology.kubernetes.io/zone", "rack": "topology.rook.io/rack", "host": "kubernetes.io/hostname"}
@@ -162,7 +163,7 @@ def measure():
     """Loses each host and each rack in turn, if the storage plan promises recovery from that failure."""
     cluster = bundle.storage("CephCluster")[0]["spec"]
     osds, pool = read_osds(cluster), read_pool()
-    (figures,) = bundle.plan()["storage"]
+    (figures,) = read_plan()["storage"]
     usable, raw = figures["usable_bytes"], figures["raw_bytes"]
     assert sum(osd.bytes for osd in osds) == raw
 

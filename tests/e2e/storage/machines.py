@@ -12,6 +12,7 @@ import kubelet
 from containers import host_path
 
 from kit import api
+from kit.bundle import install_plan
 from kit.namespaces import add_node, ip
 from kit.runner import sh
 
@@ -62,7 +63,7 @@ def run_disk_step(host):
     def selected(entries, key):
         return [entry for entry in entries if entry.get(key) == DISK_STEP and entry["pool"] == host["pool"]]
 
-    name, plan = host["name"], bundle.install_plan()
+    name, plan = host["name"], install_plan()
     mounts = {path: host_path(name, path) for path in ("/opt/aic/bin", "/etc/udev/rules.d", "/var/lib/aic")}
     for directory in mounts.values():
         directory.mkdir(parents=True, exist_ok=True)

@@ -4,7 +4,7 @@ import json
 import re
 from pathlib import Path
 
-from kit.bundle import build, objects
+from kit.bundle import build, objects, read_plan
 from kit.runner import aic, sh
 
 
@@ -122,7 +122,7 @@ def test(example):
     Path("rules.yaml").write_text(json.dumps({"groups": groups}))
     sh("promtool", "check", "rules", "--lint-fatal", "rules.yaml")
     plan, design = (
-        json.loads(Path("build/plan.json").read_text()),
+        read_plan(),
         json.loads(aic("build", "cluster.aic", "--emit", "design")),
     )
     names, tests = {rule["alert"] for group in groups for rule in group["rules"]}, []

@@ -7,11 +7,10 @@ from pathlib import Path
 
 from dra import commands, drivers, published
 from dra.allocations import devices, expect
-from jobs import bundle
 from members import in_pod, merged
 
 from kit import api
-from kit.bundle import load
+from kit.bundle import edit, load
 from kit.namespaces import wait
 from kit.runner import aic, sh
 
@@ -71,7 +70,7 @@ def resize():
     commands.install()
     expect("serve", pods=4, gpus=2)
 
-    bundle.edit("gpus = 2", "gpus = 4")
+    edit("gpus = 2", "gpus = 4")
     commands.roll_out()
     expect("serve", pods=4, gpus=4)
 
@@ -91,12 +90,12 @@ def switch():
     commands.install()
     expect("serve", pods=3, gpus=2)
 
-    bundle.edit(plugin, dra)
+    edit(plugin, dra)
     commands.roll_out()
     assert not any(map(drivers.plugin_gpus, expect("serve", pods=3, gpus=2)))
     assert not drivers.conflicts, drivers.conflicts
 
-    bundle.edit(dra, plugin)
+    edit(dra, plugin)
     commands.roll_out()
     assert all(map(drivers.plugin_gpus, expect("serve", pods=3, gpus=2)))
 
@@ -119,7 +118,7 @@ def unqueued():
 
 
 def nvl72():
-    bundle.edit("gitops       = flux", "")
+    edit("gitops       = flux", "")
     commands.install("--no-wait")
     for policy in api.items("mellanox.com/v1alpha1", "NicClusterPolicy"):
         api.merge(policy, {"status": {"state": "ready"}})
@@ -137,11 +136,11 @@ def endpoints(service):
 
 def grow():
     """A pod has a DNS name if the headless Service lists its host name."""
-    bundle.edit("gpus, nodes = 2", "gpus, nodes = 1")
+    edit("gpus, nodes = 2", "gpus, nodes = 1")
     commands.install()
     expect("llm", pods=1, gpus=4)
 
-    bundle.edit("gpus, nodes = 1", "gpus, nodes = 2")
+    edit("gpus, nodes = 1", "gpus, nodes = 2")
     commands.roll_out()
     expect("llm", pods=2, gpus=4)
     assert wait(lambda: {entry.get("hostname") for entry in endpoints("llm")} == {"llm-0", "llm-0-1"}), "no DNS names"
@@ -149,7 +148,7 @@ def grow():
     assert len(endpoints("llm-leader")) == 1
     commands.install_again()
 
-    bundle.edit("gpus, nodes = 2", "gpus, nodes = 1")
+    edit("gpus, nodes = 2", "gpus, nodes = 1")
     commands.roll_out()
     expect("llm", pods=1, gpus=4)
     assert wait(lambda: len(endpoints("llm")) == 1)

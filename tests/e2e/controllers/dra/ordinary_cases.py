@@ -2,8 +2,9 @@
 
 from dra import commands, published
 from dra.allocations import expect, roots
-from jobs import bundle, observe
+from jobs import observe
 
+from kit.bundle import edit
 from kit.runner import aic
 
 
@@ -42,12 +43,12 @@ def more_replicas():
     expect("index", pods=1, gpus=2)
     job, servers = observe.uids("index"), observe.uids("chat")
 
-    bundle.edit("replicas = 2", "replicas = 3")
+    edit("replicas = 2", "replicas = 3")
     commands.roll_out()
     expect("chat", pods=3, gpus=1)
     assert servers < observe.uids("chat")
 
-    bundle.edit("gpus = 1", "gpus = 2")
+    edit("gpus = 1", "gpus = 2")
     commands.roll_out()
     expect("chat", pods=3, gpus=2)
     assert observe.uids("index") == job

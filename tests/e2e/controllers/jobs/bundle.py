@@ -8,7 +8,7 @@ import lab
 from jobs import kubelet, ray_dashboard, releases
 
 from kit import api, gpu_records, nodes
-from kit.bundle import load, objects
+from kit.bundle import capacity, load, objects
 from kit.namespaces import wait
 from kit.runner import aic
 
@@ -41,18 +41,8 @@ def diagnostics(severities=("error", "warning")):
     return [entry for entry in found if entry["severity"] in severities]
 
 
-def capacity():
-    return json.loads(aic("capacity", "--format", "json", codes=(0, 1)))
-
-
 def scheduler():
     return re.search(r"scheduler = (\w+)", Path("cluster.aic").read_text())[1]
-
-
-def edit(old, new):
-    text = Path("cluster.aic").read_text()
-    assert old in text, old
-    Path("cluster.aic").write_text(text.replace(old, new))
 
 
 def apply(items, **options):

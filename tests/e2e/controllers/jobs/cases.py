@@ -7,6 +7,7 @@ from typing import NamedTuple
 from jobs import bundle, kubelet, membership, observe, ray
 
 from kit import api
+from kit.bundle import edit
 from kit.namespaces import wait
 
 GANG_SCHEDULERS = ["volcano", "kai"]
@@ -89,8 +90,8 @@ def restarts_count_failures():
     assert all(is_reported("advice", f"`{name}`", "eviction", "restarts") for name in ("vc", "mpi"))
     second_failure_ends_jobs()
 
-    bundle.edit("form = volcano", "form = jobset")
-    bundle.edit("form = mpijob", "form = trainjob")
+    edit("form = volcano", "form = jobset")
+    edit("form = mpijob", "form = trainjob")
     second_failure_ends_jobs()
 
 
@@ -128,8 +129,8 @@ def replicas_are_gangs():
     each_replica_gets_a_rack("llm", 2)
 
     # The quota now covers one and a half replicas.
-    bundle.edit("gpus = 16", "gpus = 12")
-    bundle.edit("replicas = 2, place { within = rack }", "replicas = 1")
+    edit("gpus = 16", "gpus = 12")
+    edit("replicas = 2, place { within = rack }", "replicas = 1")
     bundle.install()
     bundle.submit("llm")
     scale("leaderworkerset.x-k8s.io/v1", "LeaderWorkerSet", 2)
@@ -140,8 +141,8 @@ def replicas_are_gangs():
 def leaders_need_a_queue():
     assert is_reported("warning", "AIC1105", "queue"), "the replicas can deadlock without a warning"
 
-    bundle.edit("pool = gpus, nodes", "queue = team, nodes")
-    bundle.edit("workload api", "queue team { pool = gpus, gpus = 24 }\nworkload api")
+    edit("pool = gpus, nodes", "queue = team, nodes")
+    edit("workload api", "queue team { pool = gpus, gpus = 24 }\nworkload api")
     assert not bundle.diagnostics()
     each_replica_gets_a_rack("api", 3)
 
@@ -207,7 +208,7 @@ def borrows_unowned_gpus():
 
 def name_is_reserved():
     assert is_reported("error", "`volcano`", "`default`")
-    bundle.edit("default", "root")
+    edit("default", "root")
     assert is_reported("error", "`volcano`", "`root`")
 
 
@@ -230,7 +231,7 @@ def second_application_changes_nothing():
     counts = dict.fromkeys(["jobset", "trainjob", "mpijob", "rayjob", "sweep", "group", "server"], 2)
     if bundle.scheduler() == "volcano":
         # The TrainJob also creates a JobSet.
-        bundle.edit("form = jobset", "form = volcano")
+        edit("form = jobset", "form = volcano")
 
     bundle.install()
     bundle.submit("")

@@ -4,6 +4,7 @@ import members
 from jobs import bundle, observe
 
 from kit import api
+from kit.bundle import edit
 from kit.namespaces import wait
 
 # The scheduler's name, and where a pod names its queue.
@@ -88,10 +89,10 @@ def test():
     check(has_mutating_policies=False)
 
     # Without `login`, membership is the only policy, and a Job without GPUs needs no queue.
-    bundle.edit(", login {}", "")
+    edit(", login {}", "")
     check(has_mutating_policies=False)
     members.submit(job("tool", None, gpus=0))
     observe.expect(tool=4)
 
-    bundle.edit('"1.34"', '"1.36"')
+    edit('"1.34"', '"1.36"')
     check(has_mutating_policies=True)

@@ -4,10 +4,10 @@ import re
 
 from rails import sriov_daemon
 from rails.live_cluster import Cluster
-from rails.project import BUILD, edit, use_case
+from rails.project import BUILD, use_case
 
 from kit import api, charts, control_plane, restarts
-from kit.bundle import objects
+from kit.bundle import edit, objects
 from kit.namespaces import check
 from kit.runner import aic
 

@@ -21,11 +21,6 @@ def use_case(name):
     DESIGN.write_text((CASES / f"{name}.aic").read_text())
 
 
-def edit(old, new):
-    assert old in DESIGN.read_text(), old
-    DESIGN.write_text(DESIGN.read_text().replace(old, new))
-
-
 def extend(text):
     DESIGN.write_text(DESIGN.read_text() + text)
 

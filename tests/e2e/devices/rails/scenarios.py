@@ -7,9 +7,9 @@ from functools import partial
 from rails import modes, record
 from rails.fabric import check_traffic_between_rails
 from rails.live_cluster import Cluster
-from rails.project import BUILD, CASES, edit, extend, use_case
+from rails.project import BUILD, CASES, extend, use_case
 
-from kit.bundle import examples
+from kit.bundle import edit, examples
 from kit.namespaces import check, failures
 from kit.runner import EXAMPLES, aic, sh
 
