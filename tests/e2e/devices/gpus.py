@@ -12,7 +12,7 @@ from bundle import Bundle
 from comparison import Comparison
 
 from kit import gpu_records
-from kit.runner import EXAMPLES, aic
+from kit.runner import EXAMPLES, REPOSITORY, aic
 
 
 def example_designs():
@@ -43,10 +43,10 @@ def generated(paths):
 def update(prefix, bundles, results):
     """Replaces the results whose names start with the prefix, and their generated designs."""
     if prefix.startswith(gpu_records.DIRECTORY):
-        for path in gpu_records.REPOSITORY.glob(f"{prefix}*.aic"):
+        for path in REPOSITORY.glob(f"{prefix}*.aic"):
             path.unlink()
         for bundle in bundles:
-            shutil.copy(bundle.design, gpu_records.REPOSITORY / bundle.name)
+            shutil.copy(bundle.design, REPOSITORY / bundle.name)
 
     others = {name: result for name, result in gpu_records.read().items() if not name.startswith(prefix)}
     gpu_records.write(others | results)
@@ -66,7 +66,7 @@ def compare(bundles, prefix=None):
 
 
 def examples():
-    bundles = [Bundle(str(path.relative_to(gpu_records.REPOSITORY)), path) for path in sorted(example_designs())]
+    bundles = [Bundle(str(path.relative_to(REPOSITORY)), path) for path in sorted(example_designs())]
     compare(bundles, "examples/")
 
 

@@ -7,10 +7,9 @@ import shutil
 from pathlib import Path
 
 from kit.bundle import diagnostics
-from kit.runner import main, sh
+from kit.runner import REPOSITORY, main, sh
 
 HERE = Path(__file__).resolve().parent
-REPOSITORY = HERE.parents[2]
 
 
 def of_command_line():

@@ -5,9 +5,8 @@ import json
 import re
 
 from kit.bundle import planned_nodes
-from kit.runner import EXAMPLES
+from kit.runner import REPOSITORY
 
-REPOSITORY = EXAMPLES.parent
 DIRECTORY = "tests/data/device-results"
 FILE = REPOSITORY / DIRECTORY / "results.json"
 INPUTS = ["clusterpolicy.yaml", "device-plugin-config.yaml", "mig-parted-config.yaml"]

@@ -4,7 +4,8 @@ import json
 import os
 from pathlib import Path
 
-from kit.gpu_records import REPOSITORY, digest
+from kit.gpu_records import digest
+from kit.runner import REPOSITORY
 
 FILE = REPOSITORY / "tests/data/platform-results.json"
 

@@ -2,9 +2,9 @@
 
 import json
 import os
-from pathlib import Path
 
-REPOSITORY = Path(__file__).resolve().parents[3]
+from kit.runner import REPOSITORY
+
 DATA = REPOSITORY / "tests/data/serving"
 UPDATE = bool(os.environ.get("UPDATE_VERDICTS"))
 

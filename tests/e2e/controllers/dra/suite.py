@@ -11,9 +11,8 @@ import lab
 from dra import cases, commands, drivers, ordinary_cases
 from jobs import observe
 
-from kit.runner import EXAMPLES
+from kit.runner import EXAMPLES, REPOSITORY
 
-REPOSITORY = EXAMPLES.parent
 DESIGNS = Path(__file__).resolve().with_name("designs")
 ORDINARY = DESIGNS.with_name("ordinary")
 RECORD = REPOSITORY / "tests/data/dra/slices.jsonl"

@@ -2,8 +2,8 @@
 
 import os
 
-from kit.gpu_records import REPOSITORY
 from kit.namespaces import check
+from kit.runner import REPOSITORY
 
 FILE = REPOSITORY / "tests/data/rail-resources.csv"
 
