@@ -124,7 +124,7 @@ def kubelet_verdicts():
             policy = shape["policy"]
             assert wait(lambda: get("node", "numa")["status"]["allocatable"]["nvidia.com/gpu"] == "4", 300)
         rows.append({**shape, "verdict": verdicts.admit(shape)})
-    verdicts.compare(rows, update="UPDATE_VERDICTS" in os.environ)
+    verdicts.compare(rows)
     start_workload()
 
 

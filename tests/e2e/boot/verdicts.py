@@ -4,12 +4,12 @@ import csv
 import io
 import json
 import random
-from pathlib import Path
 
+from kit import records
 from kit.namespaces import wait
 from kit.runner import sh
 
-RECORD = Path(__file__).resolve().parents[2] / "data/kubelet-verdicts.csv"
+RECORD = records.DATA / "kubelet-verdicts.csv"
 
 
 def shapes():
@@ -47,11 +47,10 @@ def admit(shape):
     return result
 
 
-def compare(rows, update):
+def compare(rows):
     text = io.StringIO()
     table = csv.DictWriter(text, rows[0], lineterminator="\n")
     table.writeheader()
     table.writerows(rows)
-    if update:
-        RECORD.write_text(text.getvalue())
-    assert RECORD.read_text() == text.getvalue(), text.getvalue()
+
+    records.compare(RECORD, text.getvalue())

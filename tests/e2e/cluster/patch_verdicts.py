@@ -10,13 +10,13 @@ from string import Template
 
 from seeded_patches import LEVELS, Case, Json, generate
 
-from kit import control_plane
+from kit import control_plane, records
 from kit.bundle import objects
 from kit.control_plane import create, kubectl
 from kit.namespaces import wait
 from kit.runner import aic
 
-RECORD = Path(__file__).resolve().parents[2] / "data/patch-verdicts.json"
+RECORD = records.DATA / "patch-verdicts.json"
 KINDS = ("Namespace", "ServiceAccount", "PriorityClass", "RuntimeClass", "Deployment")
 REFUSALS = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.UNPROCESSABLE_ENTITY)
 HARMLESS = {"spec": {"template": {"metadata": {"labels": {"team": "search"}}}}}
@@ -128,10 +128,4 @@ def test() -> None:
         reason = server.refusal(case)
         verdicts.append({"design": case.level, "patch": case.patch, "refused": bool(reason), "reason": reason})
 
-    text = render(version, designs, verdicts)
-    if "UPDATE_VERDICTS" in os.environ:
-        record.write_text(text)
-
-    recorded = record.read_text()
-    changes = "\n".join(line for line in text.splitlines() if line not in recorded)
-    assert text == recorded, f"the verdicts have changed; set UPDATE_VERDICTS=1\n{changes}"
+    records.compare(record, render(version, designs, verdicts))

@@ -1,21 +1,16 @@
 """Reads and writes tests/data/device-results/results.json. The README beside that file describes the format."""
 
-import hashlib
 import json
 import re
 
 from kit.bundle import planned_nodes
+from kit.records import digest
 from kit.runner import REPOSITORY
 
 DIRECTORY = "tests/data/device-results"
 FILE = REPOSITORY / DIRECTORY / "results.json"
 INPUTS = ["clusterpolicy.yaml", "device-plugin-config.yaml", "mig-parted-config.yaml"]
 GPU_RESOURCE = re.compile(r"nvidia\.com/(gpu(\.shared)?$|mig-)")
-
-
-def digest(path):
-    lines = [f"{line}\n" for line in path.read_text().splitlines() if not line.lstrip().startswith("#")]
-    return hashlib.sha256("".join(lines).encode()).hexdigest()
 
 
 def inputs(bundle):

@@ -1,12 +1,11 @@
 """Records the engines' results for `cargo test`, if UPDATE_VERDICTS is set."""
 
 import json
-import os
 
+from kit.records import UPDATE
 from kit.runner import REPOSITORY
 
 DATA = REPOSITORY / "tests/data/serving"
-UPDATE = bool(os.environ.get("UPDATE_VERDICTS"))
 
 
 def pod_record(pod, result):

@@ -7,9 +7,10 @@ import designs
 from bundle import Bundle
 from checkpoints import SMOL, SMOL_ON_VOLUME
 from engines import COMMANDS, validator
-from records import UPDATE, record
+from records import record
 
 from kit.namespaces import check, failures
+from kit.records import UPDATE
 from kit.runner import REPOSITORY
 
 LANGUAGE_ERRORS = ("AIC00", "AIC01")
