@@ -12,7 +12,7 @@ import patches
 import pod_security
 import ready_devices
 
-from kit import control_plane
+from kit import control_plane, gpu_records, nodes
 from kit.bundle import build, capacity, examples, load, read_plan
 from kit.control_plane import create, items, kubectl, new
 from kit.namespaces import wait
@@ -39,7 +39,7 @@ BETA_POLICIES = (
 
 def start(example=None):
     control_plane.start(BETA_POLICIES)
-    control_plane.join_nodes(example)
+    create([nodes.node_of(host) for host in gpu_records.hosts(Path("build"), example)])
     os.mkdir("/var/tmp/bin")
     os.symlink(shutil.which("original-awk"), "/var/tmp/bin/awk")
     os.environ["PATH"] = "/var/tmp/bin:" + os.environ["PATH"]

@@ -7,7 +7,6 @@ import threading
 import time
 from pathlib import Path
 
-from kit import gpu_records
 from kit.namespaces import wait
 from kit.runner import sh
 
@@ -56,19 +55,6 @@ def start(options="", manager=""):
     assert wait(lambda: kubectl("get serviceaccount default --ignore-not-found")), (
         "the controller manager did not start"
     )
-
-
-def join_nodes(example=None):
-    """Registers the bundle's nodes, without the labels that the bundle must add."""
-    nodes = []
-    for host in gpu_records.hosts(Path("build"), example):
-        status = {key: host[key] for key in ("capacity", "allocatable")}
-        node = new("Node", host["name"], spec={"taints": host["taints"]}, status=status)
-        node["metadata"]["labels"] = {
-            key: value for key, value in host["labels"].items() if "node-restriction" not in key
-        }
-        nodes.append(node)
-    create(nodes)
 
 
 def define_kinds(objects):

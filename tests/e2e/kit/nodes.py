@@ -15,6 +15,15 @@ def driver(device_class):
     return f"{device_class.split('.')[0]}.example.com"
 
 
+def node_of(host, **status):
+    """The Node of a planned host. A kubelet cannot set restricted labels, so the bundle must add them."""
+    resources = {key: host[key] for key in ("capacity", "allocatable")}
+    node = api.new("v1", "Node", host["name"], spec={"taints": host["taints"]}, status=resources | status)
+
+    node["metadata"]["labels"] = {key: value for key, value in host["labels"].items() if "node-restriction" not in key}
+    return node
+
+
 def join(example=None):
     for name in CLASSES.values():
         selectors = [{"cel": {"expression": f"device.driver == '{driver(name)}'"}}]
@@ -39,10 +48,7 @@ def join_host(host):
     status["conditions"] = [{"type": "Ready", "status": "True"}]
     # operate.sh marks a drained node with its boot ID.
     status["nodeInfo"] = {"bootID": "first"}
-    node = api.new("v1", "Node", host["name"], spec={"taints": host["taints"]}, status=status)
-    # A kubelet cannot set restricted labels. The bundle must add them.
-    node["metadata"]["labels"] = {key: value for key, value in host["labels"].items() if "node-restriction" not in key}
-    api.call("POST", "/api/v1/nodes", node)
+    api.call("POST", "/api/v1/nodes", node_of(host, **status))
 
 
 def add_addon_pods(addons):
