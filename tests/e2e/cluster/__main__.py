@@ -5,6 +5,7 @@ import functools
 import os
 import re
 import shutil
+import threading
 from pathlib import Path
 
 import patch_verdicts
@@ -155,7 +156,7 @@ def test_chart(installer):
         addon db {{ chart = "./chart", pool = apps, values {{ settings {{ removed = null, replaced = "design" }} }} }}""")
     aic("build")
     start()
-    control_plane.report_pods_ready()
+    threading.Thread(target=nodes.run_pods, daemon=True).start()
     if installer == "helmfile":
         sh("helmfile", "list", cwd="build/install")
         sh("helmfile", "template", cwd="build/install")

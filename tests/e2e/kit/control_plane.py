@@ -3,8 +3,6 @@
 import json
 import os
 import subprocess
-import threading
-import time
 from pathlib import Path
 
 from kit.namespaces import wait
@@ -91,16 +89,3 @@ def provision_volumes():
                 claimRef={key: metadata[key] for key in ("name", "namespace", "uid")},
             )
             create([new("PersistentVolume", metadata["uid"], spec=volume)])
-
-
-def report_pods_ready():
-    """Marks scheduled pods as ready in the background, so that `helm --wait` can finish."""
-
-    def loop():
-        status = '{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}'
-        while True:
-            for pod in items("pods --field-selector=status.phase=Pending,spec.nodeName!="):
-                kubectl("patch pod {name} -n {namespace} --subresource=status -p ".format(**pod["metadata"]) + status)
-            time.sleep(1)
-
-    threading.Thread(target=loop, daemon=True).start()
