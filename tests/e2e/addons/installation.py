@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import shutil
 import subprocess
 import time
 from pathlib import Path
@@ -14,13 +13,12 @@ import daemons
 import gpu_operator
 import kubelet
 import pod_network
-from daemons import STATE, eventually
+from daemons import eventually
 
-from kit import api, control_plane, gpu_records, nodes
+from kit import api, charts, control_plane, gpu_records, nodes
 from kit.bundle import objects
 from kit.runner import aic
 
-CHARTS = STATE / "charts"
 STACK = "kube-prometheus-stack"
 MONITORS = [api.new("monitoring.coreos.com/v1", kind, "any", "any") for kind in ("PodMonitor", "ServiceMonitor")]
 # The API groups of the bundle's objects that a real chart defines.
@@ -44,22 +42,24 @@ STACK_VALUES = {
 }
 
 
-def start(*charts):
+def start(*real_charts):
     """Starts a cluster for the bundle in `build`. All other charts are empty, and their CRDs have no schema."""
     pod_network.start()
     start_control_plane()
     for host in gpu_records.hosts(Path("build")):
         nodes.join_host(host)
 
-    real = ("gateway.networking.k8s.io", *(group for chart in charts for group in GROUPS.get(chart, [])))
+    real = ("gateway.networking.k8s.io", *(group for chart in real_charts for group in GROUPS.get(chart, [])))
     wanted = [*MONITORS, *objects("build/kubernetes")]
     control_plane.define_kinds([item for item in wanted if not item["apiVersion"].startswith(real)])
-    use_local_charts(charts)
+
+    charts.use(containers.SUPPLIED, *real_charts)
+    charts.add_values(STACK, json.dumps(STACK_VALUES))
 
     containers.AUTHORITIES.mkdir()
     kubelet.stand_ins["jkroepke/kube-webhook-certgen"] = certificates.run_certgen
     daemons.repeat(kubelet.synchronize)
-    gpu_operator.start(is_monitored=STACK in charts)
+    gpu_operator.start(is_monitored=STACK in real_charts)
 
 
 def start_control_plane():
@@ -73,17 +73,6 @@ def start_control_plane():
         f"--client-ca-file={certificates.self_signed('clients').certificate}",
     ]
     control_plane.start(" ".join(options), "--root-ca-file=apiserver.crt --use-service-account-credentials")
-
-
-def use_local_charts(charts):
-    daemons.write(CHARTS / "empty/Chart.yaml", "apiVersion: v2\nname: empty\nversion: 0.0.0\n")
-    daemons.write(CHARTS / f"{STACK}.yaml", json.dumps(STACK_VALUES))
-    for chart in charts:
-        shutil.copytree(containers.SUPPLIED / "charts" / chart, CHARTS / chart)
-
-    (STATE / "bin").mkdir()
-    (STATE / "bin/helm").symlink_to(Path(__file__).parents[1] / "kit/helm.sh")
-    os.environ.update(REAL_HELM=shutil.which("helm"), PATH=f"{STATE}/bin:{os.environ['PATH']}")
 
 
 def run(commands):

@@ -2,7 +2,6 @@
 
 import collections
 import functools
-import os
 import re
 import shutil
 import threading
@@ -17,7 +16,7 @@ from kit import control_plane, gpu_records, nodes
 from kit.bundle import build, capacity, examples, load, read_plan
 from kit.control_plane import create, items, kubectl, new
 from kit.namespaces import wait
-from kit.runner import EXAMPLES, aic, main, sh
+from kit.runner import EXAMPLES, aic, main, replace_program, sh
 
 ORDER = [
     "namespaces",
@@ -41,9 +40,7 @@ BETA_POLICIES = (
 def start(example=None):
     control_plane.start(BETA_POLICIES)
     create([nodes.node_of(host) for host in gpu_records.hosts(Path("build"), example)])
-    os.mkdir("/var/tmp/bin")
-    os.symlink(shutil.which("original-awk"), "/var/tmp/bin/awk")
-    os.environ["PATH"] = "/var/tmp/bin:" + os.environ["PATH"]
+    replace_program("awk", shutil.which("original-awk"))
 
 
 def create_addon_pods():

@@ -1,7 +1,6 @@
 """Runs the device check of ready.sh against Nodes whose resources do not come from the plan."""
 
 import json
-import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -9,7 +8,7 @@ from pathlib import Path
 from kit import control_plane
 from kit.bundle import build
 from kit.control_plane import create, kubectl, new
-from kit.runner import aic
+from kit.runner import aic, replace_program
 
 DESIGN = """use std
 cluster lab { kubernetes = "1.36", maintenance = [gpu[2]] }
@@ -145,7 +144,5 @@ def test():
     control_plane.start()
     check_all()
 
-    os.mkdir("/var/tmp/bin")
-    os.symlink(shutil.which("original-awk"), "/var/tmp/bin/awk")
-    os.environ["PATH"] = "/var/tmp/bin:" + os.environ["PATH"]
+    replace_program("awk", shutil.which("original-awk"))
     check_all()

@@ -4,6 +4,8 @@ import os
 import shutil
 from pathlib import Path
 
+from kit.runner import replace_program
+
 DIRECTORY = Path("/var/tmp/charts")
 WRAPPER = Path(__file__).resolve().with_name("helm.sh")
 
@@ -15,10 +17,8 @@ def use(programs, *names):
     for name in names:
         shutil.copytree(Path(programs, "charts", name), DIRECTORY / name)
 
-    helm = Path("/var/tmp/helm/helm")
-    helm.parent.mkdir()
-    helm.symlink_to(WRAPPER)
-    os.environ.update(REAL_HELM=shutil.which("helm"), PATH=f"{helm.parent}:{os.environ['PATH']}")
+    os.environ["REAL_HELM"] = shutil.which("helm")
+    replace_program("helm", WRAPPER)
 
 
 def add_values(name, text):

@@ -4,6 +4,7 @@ import fnmatch
 import os
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 from kit.namespaces import isolate
@@ -20,6 +21,13 @@ def sh(*command, stdin=None, cwd=None, codes=(0,)):
 
 def aic(*arguments, codes=(0,)):
     return sh(os.environ["AIC"], *arguments, codes=codes)
+
+
+def replace_program(name, target):
+    """Later commands of this test run `target` in place of the named program."""
+    directory = tempfile.mkdtemp(dir="/var/tmp")
+    Path(directory, name).symlink_to(target)
+    os.environ["PATH"] = f"{directory}:{os.environ['PATH']}"
 
 
 def main(tests):
