@@ -2,7 +2,6 @@
 
 import base64
 import os
-import re
 import shlex
 import shutil
 import ssl
@@ -15,6 +14,7 @@ import pod_network
 from daemons import STATE
 
 from kit import api
+from kit.pods import expand
 
 DEBIAN = Path(os.environ["AIC_PROMETHEUS"])
 SUPPLIED = Path(os.environ["AIC_ADDONS"])
@@ -160,7 +160,7 @@ def entrypoint(container):
 def start(pod, container, log):
     environment = variables(pod, container)
     words = entrypoint(container) + container.get("args", [])
-    arguments = [re.sub(r"\$\((\w+)\)", lambda match: environment.get(match[1], match[0]), word) for word in words]
+    arguments = [expand(word, environment) for word in words]
     assignments = [f"{name}={value}" for name, value in environment.items()]
 
     script = [

@@ -8,6 +8,7 @@ import daemons
 import pod_network
 
 from kit import api
+from kit.pods import bound_pods, synchronize_workers
 
 # The function that replaces a pod's program, by image.
 stand_ins = {}
@@ -87,16 +88,6 @@ class Worker(threading.Thread):
 
 
 def synchronize():
-    bound = {pod["metadata"]["uid"]: pod for pod in api.items("v1", "Pod") if "nodeName" in pod["spec"]}
+    bound = bound_pods()
     pod_network.synchronize(bound.values())
-    for uid in workers.keys() - bound.keys():
-        workers.pop(uid).deleted.set()
-
-    for uid, pod in bound.items():
-        if uid not in workers:
-            workers[uid] = Worker(pod)
-            workers[uid].start()
-        if "deletionTimestamp" in pod["metadata"]:
-            workers[uid].deleted.set()
-            if not workers[uid].is_alive():
-                api.delete(pod)
+    synchronize_workers(workers, bound, Worker)

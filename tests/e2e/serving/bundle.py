@@ -1,7 +1,6 @@
 """Builds a design, and reads the pods of its model servers from the manifests."""
 
 import json
-import re
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
@@ -9,6 +8,7 @@ from pathlib import Path
 from engines import COMMANDS
 
 from kit.bundle import objects
+from kit.pods import environment, expand
 from kit.runner import aic
 
 SECRET = "value-of-every-secret"
@@ -38,18 +38,16 @@ class Pod:
         return int(self.container["resources"]["limits"]["nvidia.com/gpu"])
 
     def env(self):
-        env = {"LWS_LEADER_ADDRESS": LEADER, "LWS_WORKER_INDEX": str(self.index)}
-        for variable in self.container.get("env", []):
-            is_secret = "secretKeyRef" in variable.get("valueFrom", {})
-            env[variable["name"]] = SECRET if is_secret else expand(variable["value"], env)
-        return env
+        group = {"LWS_LEADER_ADDRESS": LEADER, "LWS_WORKER_INDEX": str(self.index)}
+        return environment(self.container, secret_value, group)
 
     def args(self):
         return [expand(argument, self.env()) for argument in self.container["args"]]
 
 
-def expand(text, env):
-    return re.sub(r"\$\((\w+)\)", lambda match: env.get(match[1], match[0]), text)
+def secret_value(source):
+    assert "secretKeyRef" in source, source
+    return SECRET
 
 
 def pods_of(item):

@@ -13,6 +13,7 @@ from checkpoints import INSTALLATION
 from engines import NO_TELEMETRY
 
 import network
+from kit.pods import setpriv
 
 HERE = Path(__file__).resolve().parent
 ADDRESSES = {LEADER: "10.244.0.2", "worker": "10.244.0.3"}
@@ -34,20 +35,6 @@ IMAGE_ENV = {
 
 def security(pod):
     return pod.spec.get("securityContext", {}) | pod.container["securityContext"]
-
-
-def setpriv(context):
-    assert context["capabilities"]["drop"] == ["ALL"] and not context.get("readOnlyRootFilesystem"), context
-    added = "".join(f",+{name.lower()}" for name in context["capabilities"].get("add", []))
-    return [
-        "setpriv",
-        f"--reuid={context.get('runAsUser', 0)}",
-        f"--regid={context.get('runAsGroup', 0)}",
-        f"--groups={context['fsGroup']}" if "fsGroup" in context else "--clear-groups",
-        f"--bounding-set=-all{added}",
-        "--inh-caps=-all",
-        "--no-new-privs",
-    ]
 
 
 def mounts(pod, claim):
@@ -80,6 +67,8 @@ class Container:
         (root / "etc/hosts").write_text("".join(f"{address} {host}\n" for host, address in hosts.items()))
 
         context = security(pod)
+        assert context["capabilities"]["drop"] == ["ALL"] and not context.get("readOnlyRootFilesystem"), context
+
         home = HOMES.get(context.get("runAsUser", 0), "/")
         enter = f"nsenter --net=/run/netns/{name} unshare --mount --uts --ipc --pid --kill-child".split()
         command = [*setpriv(context), *pod.container["command"], *pod.args()]

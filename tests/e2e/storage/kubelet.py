@@ -12,6 +12,7 @@ from pathlib import Path
 import pods
 
 from kit import api
+from kit.pods import bound_pods, synchronize_workers
 
 # All other pods are only reported as ready.
 EXECUTED = re.compile(
@@ -76,24 +77,9 @@ def process_ids():
     return {file.stem: file.read_text() for file in STATE.glob("*.pid")}
 
 
-def synchronize(workers):
-    bound = {pod["metadata"]["uid"]: pod for pod in api.items("v1", "Pod") if "nodeName" in pod["spec"]}
-    for uid in workers.keys() - bound.keys():
-        workers.pop(uid).deleted.set()
-
-    for uid, pod in bound.items():
-        if uid not in workers:
-            workers[uid] = Worker(pod)
-            workers[uid].start()
-        if "deletionTimestamp" in pod["metadata"]:
-            workers[uid].deleted.set()
-            if not workers[uid].is_alive():
-                api.delete(pod)
-
-
 def run():
     STATE.mkdir()
     workers = {}
     while True:
-        synchronize(workers)
+        synchronize_workers(workers, bound_pods(), Worker)
         time.sleep(1.5)

@@ -7,6 +7,7 @@ from pathlib import Path
 import containers
 
 from kit import api
+from kit.pods import environment, expand
 
 SOURCES = {"secret": "Secret", "configMap": "ConfigMap"}
 UNITS = {"": 1, "m": 0.001, "Mi": 2**20, "Gi": 2**30}
@@ -83,18 +84,11 @@ def referenced(pod, container, source):
 
 
 def start(pod, container, log):
-    variables = {}
-
-    def expand(text):
-        return re.sub(r"\$\((\w+)\)", lambda match: variables.get(match[1], match[0]), text)
-
-    for entry in container.get("env", []):
-        source = entry.get("valueFrom")
-        variables[entry["name"]] = referenced(pod, container, source) if source else expand(entry.get("value", ""))
+    variables = environment(container, lambda source: referenced(pod, container, source), {})
 
     volumes = {volume["name"]: volume for volume in pod["spec"]["volumes"]}
     mounts = {each["mountPath"]: directory(pod, volumes[each["name"]]) for each in container.get("volumeMounts", [])}
 
     # Only Rook's pods rely on the entry point of their image.
-    arguments = [expand(word) for word in container.get("command", ["rook"]) + container.get("args", [])]
+    arguments = [expand(word, variables) for word in container.get("command", ["rook"]) + container.get("args", [])]
     return containers.start(pod["spec"]["nodeName"], arguments, mounts, variables, log)

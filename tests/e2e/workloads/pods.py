@@ -1,11 +1,11 @@
 """Runs a generated pod as a process, with its user, capabilities, variables, /dev/shm and DNS names."""
 
 import os
-import re
 import subprocess
 from pathlib import Path
 
 from kit.namespaces import add_node, ip
+from kit.pods import environment, expand, setpriv
 from kit.runner import sh
 
 
@@ -39,21 +39,18 @@ def connect(names):
 
 def start(name, spec, command=None, variables=None, annotations=None, image_user=0):
     """The arguments after `spec` stand for what the controller and the image provide."""
+
+    def annotation(source):
+        return annotations[source["fieldRef"]["fieldPath"].split("'")[1]]
+
     container = spec["containers"][0]
-    env = {"PATH": os.environ["PATH"], "HOME": "/run", "TMPDIR": "/run", **(variables or {})}
+    inherited = {"PATH": os.environ["PATH"], "HOME": "/run", "TMPDIR": "/run", **(variables or {})}
+    env = environment(container, annotation, inherited)
 
-    def expand(text):
-        return re.sub(r"\$\((\w+)\)", lambda match: env.get(match[1], match[0]), text)
-
-    for variable in container.get("env", []):
-        env[variable["name"]] = (
-            expand(variable["value"])
-            if "value" in variable
-            else annotations[variable["valueFrom"]["fieldRef"]["fieldPath"].split("'")[1]]
-        )
     security = container["securityContext"]
     user = security.get("runAsUser", image_user)
-    capabilities = "".join(f",+{name.lower()}" for name in security["capabilities"].get("add", []))
+    restrict = setpriv(security | {"runAsUser": user, "runAsGroup": user})
+
     shm = next(
         (
             volume["emptyDir"]["sizeLimit"].removesuffix("i")
@@ -68,8 +65,8 @@ def start(name, spec, command=None, variables=None, annotations=None, image_user
     enter = (
         f"nsenter --net=/run/netns/{name} unshare --mount --uts --ipc --pid --mount-proc --kill-child sh -ec".split()
     )
-    restrict = f"setpriv --no-new-privs --bounding-set=-all{capabilities} --inh-caps=-all --reuid={user} --regid={user} --clear-groups".split()
-    command = command or map(expand, container["command"] + container.get("args", []))
+
+    command = command or [expand(word, env) for word in container["command"] + container.get("args", [])]
     return subprocess.Popen(
         [*enter, setup, "pod", *restrict, *command],
         env=env,

@@ -5,6 +5,7 @@ import re
 import time
 
 from kit import api
+from kit.pods import expand
 
 # The latest state of every pod, by UID.
 pods = {}
@@ -65,6 +66,6 @@ def environment(pod):
         if source := re.fullmatch(r"metadata\.(\w+)\['(.*)'\]", field):
             value = pod["metadata"][source[1]].get(source[2], "")
         else:
-            value = re.sub(r"\$\((\w+)\)", lambda name: variables.get(name[1], name[0]), entry.get("value", ""))
+            value = expand(entry.get("value", ""), variables)
         variables[entry["name"]] = value
     return variables
