@@ -36,7 +36,7 @@ def command_warnings(bundle):
 
 
 def check_options(engine):
-    file = REPOSITORY / f"src/design/engines/{engine}.options"
+    file = REPOSITORY / f"src/language/design/engines/{engine}.options"
     options = validator(engine).options
     if UPDATE:
         file.write_text("".join(f"{option}\n" for option in options))
