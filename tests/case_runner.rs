@@ -42,6 +42,28 @@ fn run(case: &Case) -> Result<(), Failed> {
     if failures.is_empty() { Ok(()) } else { Err(failures.join("\n").into()) }
 }
 
+/// Compiles the `wrong` or the `right` design, and takes out the diagnostics of its `also` lines.
+fn without_others(case: &Case, design: &str, failures: &mut Vec<String>) -> Compilation {
+    let mut c = compile(case, if design == "wrong" { &case.wrong } else { &case.right });
+    for line in &case.others {
+        let (designs, expected) = line.split_once(' ').unwrap();
+        assert!(["wrong", "right", "both"].contains(&designs), "also {line}");
+        if designs != design && designs != "both" {
+            continue;
+        }
+
+        match c
+            .diagnostics
+            .iter()
+            .position(|own| format!("{}: {}", own.code, own.message) == expected)
+        {
+            Some(index) => drop(c.diagnostics.remove(index)),
+            None => failures.push(format!("the {design} design does not report {expected}")),
+        }
+    }
+    c
+}
+
 fn compile(case: &Case, files: &Files) -> Compilation {
     let mut levels = Levels::default();
     // The shared design has a volume that only some cases mount.
@@ -50,7 +72,7 @@ fn compile(case: &Case, files: &Files) -> Compilation {
         .filter(|_| !case.codes.contains("AIC1229"));
     // It also has no storage for Prometheus.
     let ignored = ignored.chain(["ephemeral-metrics"]);
-    for rule in case.besides.iter().map(String::as_str).chain(ignored) {
+    for rule in ignored {
         levels.set(aic::rules::levels::Level::Allow, rule).unwrap();
     }
     aic::check(files, "cluster.aic", Options::default(), &levels).compilation
@@ -58,7 +80,10 @@ fn compile(case: &Case, files: &Files) -> Compilation {
 
 /// Returns the diagnostics of the wrong design, as the terminal shows them.
 fn check_wrong(case: &Case, failures: &mut Vec<String>) -> String {
-    let c = compile(case, &case.wrong);
+    let c = without_others(case, "wrong", failures);
+    for found in c.diagnostics.iter().filter(|own| !case.codes.contains(own.code)) {
+        failures.push(format!("the wrong design reports {}: {}", found.code, found.message));
+    }
     let codes: BTreeSet<String> = c.diagnostics.iter().map(|d| d.code.to_owned()).collect();
     if codes != case.codes {
         failures.push(format!("reported {codes:?}, expected {:?}", case.codes));
@@ -71,7 +96,7 @@ fn check_wrong(case: &Case, failures: &mut Vec<String>) -> String {
 }
 
 fn check_right(case: &Case, failures: &mut Vec<String>) {
-    let c = compile(case, &case.right);
+    let c = without_others(case, "right", failures);
     for found in &c.diagnostics {
         failures.push(format!("the right design reports {}: {}", found.code, found.message));
     }

@@ -1,10 +1,11 @@
 //! Real-world failures, each reduced to a minimal design.
 //!
 //! Line 1 of `tests/cases/<id>.txt` has the catalogue IDs and a title. Line 2 has the expected
-//! codes, or `derived` if the compiler makes the mistake impossible. Codes after `besides` are true
-//! for both designs, because they omit a part of the cluster. The design follows, with a
+//! codes, or `derived` if the compiler makes the mistake impossible. Each following line
+//! `also DESIGN CODE: message` states another diagnostic of the `wrong` design, the `right` one or
+//! `both`, such as one about an omitted part of the cluster. The design follows, with a
 //! two-column prefix: `- ` marks lines of the wrong design only, and `+ ` marks lines of the right
-//! design, which must have no diagnostics. `=== name` starts another file. The bundle of the right
+//! design, which must have no others. `=== name` starts another file. The bundle of the right
 //! design must contain each `> file: text` and no `! file: text`. The file ends with the
 //! diagnostics of the wrong design. To regenerate them, run
 //! `UPDATE_CASES=1 cargo test --test cases`.
@@ -23,7 +24,8 @@ pub struct Case {
     pub text: String,
     pub ids: Vec<u32>,
     pub codes: BTreeSet<String>,
-    pub besides: Vec<String>,
+    /// The `also` lines, without that word.
+    pub others: Vec<String>,
     pub wrong: Files,
     pub right: Files,
     pub bundle: Vec<(bool, String, String)>,
@@ -58,12 +60,13 @@ fn parse(path: &Path, text: &str, shared: &Files) -> Case {
         .split(' ')
         .filter_map(|id| id.strip_prefix('M')?.parse().ok())
         .collect();
-    let mut words = lines.next().unwrap().split(' ').skip(1).map(str::to_owned);
-    let codes = words.by_ref().take_while(|word| word != "besides").collect();
-    let besides = words.collect();
+    let codes = lines.next().unwrap().split(' ').skip(1).map(str::to_owned).collect();
+    // This also consumes the blank line before the design.
+    let others =
+        lines.by_ref().map_while(|line| line.strip_prefix("also ")).map(str::to_owned).collect();
     let (mut wrong, mut right, mut bundle) = (shared.clone(), shared.clone(), Vec::new());
     let mut name = "cluster.aic";
-    for line in lines.skip(1) {
+    for line in lines {
         if let Some(file) = line.strip_prefix("=== ") {
             name = file;
             continue;
@@ -83,7 +86,7 @@ fn parse(path: &Path, text: &str, shared: &Files) -> Case {
             _ => panic!("{}: unknown line prefix {mark:?}", path.display()),
         }
     }
-    Case { path: path.to_owned(), ids, codes, besides, wrong, right, bundle, text }
+    Case { path: path.to_owned(), ids, codes, others, wrong, right, bundle, text }
 }
 
 fn add(files: &mut Files, name: &str, line: &str) {
