@@ -16,7 +16,7 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    # .ci/run installs Debian packages as root and creates network namespaces.
+    # .ci/run installs Debian packages as root.
     container:
       image: rust:bookworm
       options: --privileged
@@ -38,6 +38,28 @@ jobs:
       - name: Allow Git to read the checkout
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
+
+  lab-samples:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    # .ci/lab-samples installs Debian packages as root and creates network namespaces.
+    container:
+      image: rust:bookworm
+      options: --privileged
+    env:
+      RUSTUP_TOOLCHAIN: 1.95.0
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          init-shell: none
+      - name: Install Rust
+        run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - name: Allow Git to read the checkout
+        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/lab-samples
 
   # This check compiles all dependencies for a second target, so .ci/run has no time for it.
   page:

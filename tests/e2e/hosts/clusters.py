@@ -81,7 +81,7 @@ def install_template(name):
 
 
 def three_hosts():
-    """The short run of .ci/run."""
+    """The short run of .ci/lab-samples."""
     hosts = three()
     play("site.yml").says("Ready nodes: 3.", "port http of web: http://10.10.0.6")
     assert len(get("pods", "-n", "kube-system", "-l", "component=etcd")["items"]) == 3
