@@ -522,7 +522,9 @@ fn allow_unknown_accepts_only_what_the_last_release_stopped() {
 
     // Version 0.4.0 stopped a new policy that denies everything, and passed another port.
     for (old, new, code) in [("", &policy(""), 0), (&open, &moved, 1)] {
-        let (dir, lab) = (directory(&[]), design("lab"));
+        // With these defaults, the namespace has no other policy.
+        let lab = with_file(&design("lab"), "cluster.lock", "aic-lock 1 defaults 5\n");
+        let dir = directory(&[]);
         for (side, text) in [("old", old), ("new", new)] {
             let manifests = format!("{}{text}", lab["tools.yaml"]);
             write_files(&dir.path().join(side), &with_file(&lab, "tools.yaml", manifests));
