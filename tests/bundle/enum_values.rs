@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use crate::bundle::install_sim::{self, simulate_install};
+use crate::bundle::records::Record;
 use crate::common::bundle::Bundle;
 use crate::common::schemas::Objects;
 use crate::common::{EXAMPLES, StringMap, digest};
@@ -557,17 +558,6 @@ fn build(id: usize, case: &Case) -> Built {
         built.failures.push(format!("case {id} ({}): {error}", case.0));
     }
 
-    // The name depends on the edits, so that a new case renames no other record.
-    let base = case.0.trim_end_matches(".aic").rsplit('/').next().unwrap();
-    let name = format!("{base}-{:08x}", digest(&format!("{:?}", case.1)) >> 32);
-    let mut bases = Vec::from_iter(EXAMPLES.iter().copied().filter(|example| *example == base));
-    bases.extend(super::examples::COMMITTED_BUNDLES);
-    built.failures.extend(super::records::difference(
-        &name,
-        &std::mem::take(&mut built.files),
-        &bases,
-    ));
-
     let lang = Lang::elaborate(&sources, "cluster.aic", Options::default(), false);
     for kind in kinds() {
         for object in lang.objects_of(kind.name).iter() {
@@ -575,6 +565,36 @@ fn build(id: usize, case: &Case) -> Built {
         }
     }
     built
+}
+
+fn source_name(case: &Case) -> &'static str {
+    case.0.trim_end_matches(".aic").rsplit('/').next().unwrap()
+}
+
+/// Compares each bundle with its record, which can refer to the earlier variants of its design.
+fn record_differences(cases: &[(usize, &Case)], results: &[Built]) -> Vec<String> {
+    // The name depends on the edits, so that a new case renames no other record.
+    let name_of = |case: &Case| {
+        format!("{}-{:08x}", source_name(case), digest(&format!("{:?}", case.1)) >> 32)
+    };
+    let names = Vec::from_iter(cases.iter().map(|(_, case)| name_of(case)));
+    let record = |id: usize| Record { name: &names[id], files: &results[id].files };
+
+    let mut differences = Vec::new();
+    for (id, case) in cases {
+        let source = source_name(case);
+        let mut earlier =
+            Vec::from_iter(EXAMPLES.contains(&source).then(|| Record::example(source)));
+        let variants = cases[..*id].iter().filter(|(_, other)| other.0 == case.0);
+        earlier.extend(variants.map(|(id, _)| record(*id)));
+        if earlier.is_empty() {
+            earlier.extend(["starter"].iter().chain(EXAMPLES).map(|name| Record::example(name)));
+        } else {
+            earlier.extend(super::examples::COMMITTED_BUNDLES.map(Record::example));
+        }
+        differences.extend(record(*id).difference(&earlier));
+    }
+    differences
 }
 
 #[test]
@@ -588,6 +608,7 @@ fn every_enum_value_is_built() {
         .collect();
 
     let results = parallel::each(&cases, 2, |(id, case)| build(*id, case));
+    failures.extend(record_differences(&cases, &results));
     for result in results {
         failures.extend(result.failures);
         built.extend(result.values);

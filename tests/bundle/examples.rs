@@ -5,6 +5,7 @@ use aic::design::FabricId;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use crate::bundle::records::Record;
 use crate::common::{
     EXAMPLES, StringMap, assert_file, build_bundle, bundle_of, edited, example, numbers,
 };
@@ -45,11 +46,14 @@ pub const COMMITTED_BUNDLES: [&str; 3] = ["starter", "atlas", "eks"];
 
 #[test]
 fn examples_match_their_records() {
+    let mut earlier = Vec::from(COMMITTED_BUNDLES.map(Record::example));
     let mut differences = Vec::new();
     for name in EXAMPLES.iter().filter(|name| !COMMITTED_BUNDLES.contains(name)) {
         let files = bundle_of(name);
         assert_file(format!("examples/{name}/bundle.txt"), &bundle_listing(files));
-        differences.extend(super::records::difference(name, files, &COMMITTED_BUNDLES));
+        let record = Record { name, files };
+        differences.extend(record.difference(&earlier));
+        earlier.push(record);
     }
     assert!(differences.is_empty(), "{}", differences.join("\n"));
 }

@@ -1,52 +1,106 @@
 //! Records a bundle as the lines in which it differs from bundles that are already recorded. A
 //! change that all bundles share then appears only once.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::common::{StringMap, bundle_of, digest, recorded};
 
-/// Compares a bundle with its record in `tests/data/bundles`. `bases` names examples.
-pub fn difference(name: &str, files: &StringMap, bases: &[&str]) -> Option<String> {
-    let mut text = String::new();
-    for (path, content) in files {
-        text += &record(path, content, bases);
-    }
+/// A longer list of removed lines only repeats the other record, so it is replaced with its length.
+const MOST_REMOVED: usize = 30;
 
-    let absent =
-        BTreeSet::from_iter(bundle_of(bases[0]).keys().filter(|path| !files.contains_key(*path)));
-    text.extend(absent.iter().map(|path| format!("=== {path}: absent\n")));
-
-    let path = Path::new("tests/data/bundles").join(format!("{name}.txt"));
-    recorded::difference(&path, &text, "UPDATE_BUNDLES")
+/// A bundle and the name of its record.
+#[derive(Clone, Copy)]
+pub struct Record<'a> {
+    pub name: &'a str,
+    pub files: &'a StringMap,
 }
 
-/// Describes a file by the most similar file with its name. The digest covers the order of lines.
-fn record(path: &str, text: &str, bases: &[&str]) -> String {
-    let mut candidates = Vec::new();
-    for base in bases {
-        let files = bundle_of(base);
-        let similar =
-            || files.iter().find(|(other, _)| other.rsplit('/').next() == path.rsplit('/').next());
-        candidates.extend(files.get_key_value(path).or_else(similar).map(|file| (base, file)));
+/// A recorded file that can describe another.
+#[derive(Clone, Copy)]
+struct Candidate<'a> {
+    /// The name of its record, or its path if it is in the same record.
+    origin: &'a str,
+    text: &'a str,
+}
+
+impl<'a> Record<'a> {
+    pub fn example(name: &'a str) -> Self {
+        Self { name, files: bundle_of(name) }
     }
 
-    if let Some((base, (other, _))) = candidates.iter().find(|(_, (_, old))| *old == text) {
-        let is_implied = **base == bases[0] && *other == path;
-        return if is_implied { String::new() } else { format!("=== {path}: as in {base}\n") };
+    /// Compares the bundle with its file in `tests/data/bundles`, which omits what equals the first
+    /// of the `earlier` records.
+    pub fn difference(self, earlier: &[Record]) -> Option<String> {
+        let base = earlier[0];
+        let mut out = format!("=== based on {}\n", base.name);
+
+        // The first of the files whose paths differ only in numbers.
+        let mut siblings = FxHashMap::<String, Candidate>::default();
+        for (path, text) in
+            self.files.iter().filter(|(path, text)| base.files.get(*path) != Some(text))
+        {
+            let mut candidates =
+                Vec::from_iter(earlier.iter().filter_map(|own| own.candidate(path)));
+            candidates.extend(siblings.get(&without_digits(path)));
+
+            out += &describe(path, text, &candidates);
+            siblings.entry(without_digits(path)).or_insert(Candidate { origin: path, text });
+        }
+
+        let absent = base.files.keys().filter(|path| !self.files.contains_key(*path));
+        out.extend(absent.map(|path| format!("=== {path}: absent\n")));
+
+        let path = Path::new("tests/data/bundles").join(format!("{}.txt", self.name));
+        recorded::difference(&path, &out, "UPDATE_BUNDLES")
+    }
+
+    /// The file at `path`, or else the first with that name.
+    fn candidate(self, path: &str) -> Option<Candidate<'a>> {
+        let name = &path[path.rfind('/').unwrap_or(0)..];
+        let similar = || self.files.iter().find(|(other, _)| other.ends_with(name));
+        let (_, text) = self.files.get_key_value(path).or_else(similar)?;
+        Some(Candidate { origin: self.name, text })
+    }
+}
+
+/// Describes a file by the most similar candidate. The digest covers the order of lines.
+fn describe(path: &str, text: &str, candidates: &[Candidate]) -> String {
+    if let Some(same) = candidates.iter().find(|own| own.text == text) {
+        return format!("=== {path}: as in {}\n", same.origin);
     }
 
     let header = format!("=== {path} ({:08x})", digest(text) >> 32);
-    let mut shortest = format!("{header}\n{}", lines_beyond(text, "", '+'));
-    for (base, (_, old)) in candidates {
-        let lines = lines_beyond(old, text, '-') + &lines_beyond(text, old, '+');
-        if header.len() + lines.len() < shortest.len() {
-            shortest = format!("{header}: from {base}\n{lines}");
+    let Some(old) = nearest(text, candidates) else {
+        return format!("{header}\n{}", lines_beyond(text, "", '+'));
+    };
+
+    let mut removed = lines_beyond(old.text, text, '-');
+    if removed.lines().count() > MOST_REMOVED {
+        removed = format!("- … {} lines\n", removed.lines().count());
+    }
+    format!("{header}: from {}\n{removed}{}", old.origin, lines_beyond(text, old.text, '+'))
+}
+
+/// The candidate that saves the most lines, if any does.
+fn nearest<'a>(text: &str, candidates: &[Candidate<'a>]) -> Option<Candidate<'a>> {
+    let lines = FxHashSet::from_iter(text.lines());
+    let (mut best, mut most) = (None, 0);
+
+    // A file of a very different size is not worth reading.
+    for candidate in candidates.iter().filter(|own| own.text.len() <= 2 * text.len()) {
+        let others = FxHashSet::from_iter(candidate.text.lines());
+        let saved = (2 * others.intersection(&lines).count()).saturating_sub(others.len());
+        if saved > most {
+            (best, most) = (Some(*candidate), saved);
         }
     }
-    shortest
+    best
+}
+
+fn without_digits(text: &str) -> String {
+    text.replace(|c: char| c.is_ascii_digit(), "")
 }
 
 /// The lines that `text` has more often than `other`. Tables and switches repeat a line with other
@@ -63,7 +117,7 @@ fn lines_beyond(text: &str, other: &str, mark: char) -> String {
             continue;
         }
 
-        let seen = forms.entry(line.replace(|c: char| c.is_ascii_digit(), "")).or_default();
+        let seen = forms.entry(without_digits(line)).or_default();
         *seen += 1;
         if *seen <= 2 {
             lines += &format!("{mark}{line}\n");

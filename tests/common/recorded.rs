@@ -15,9 +15,14 @@ pub fn difference(path: &Path, text: &str, update: &str) -> Option<String> {
     }
 
     let diff = similar::TextDiff::from_lines(old.as_deref().unwrap_or_default(), text);
-    Some(format!(
-        "{} differs; to accept this, set {update}=1\n{}",
-        path.display(),
-        diff.unified_diff()
-    ))
+    let mut report = format!("{} differs; to accept this, set {update}=1\n", path.display());
+    for hunk in diff.unified_diff().iter_hunks() {
+        // A record has many files, each below a line `=== PATH`.
+        let before = text.lines().take(hunk.ops()[0].new_range().start);
+        if let Some(heading) = before.filter(|line| line.starts_with("=== ")).last() {
+            report += &format!("{heading}\n");
+        }
+        report += &hunk.to_string();
+    }
+    Some(report)
 }
