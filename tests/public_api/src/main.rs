@@ -1,5 +1,6 @@
 //! Prints one line per public item in a rustdoc JSON file. `.ci/api` compares these lines with
 //! those of the last release.
+#![allow(clippy::disallowed_methods, reason = "this tool edits the output of rustdoc")]
 
 use serde_json::Value;
 
