@@ -462,4 +462,21 @@ impl super::Design {
         self.lock.has(super::Defaults::STATED_PRIVILEGES)
             && self.cluster.pod_security != PodSecurity::Restricted
     }
+
+    /// OpenShift assigns a user, and refuses the capabilities of root.
+    pub(crate) fn allows_root_capabilities(&self) -> bool {
+        self.cluster.pod_security != PodSecurity::Restricted
+            && !self.cluster.distribution.is_platform()
+    }
+
+    /// Whether the generated container of a workload gets the capabilities of `baseline`.
+    pub(crate) fn gives_baseline_capabilities(&self, workload: &super::Workload) -> bool {
+        // The commands that aic writes, for an engine or an acceptance test, need none.
+        let is_generated = workload.at.fields.is_empty() || workload.generated_engine().is_some();
+
+        self.lock.has(super::Defaults::ROOT_IN_EVERY_WORKLOAD)
+            && self.allows_root_capabilities()
+            && workload.may_run_as_root()
+            && !is_generated
+    }
 }

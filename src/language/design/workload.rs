@@ -378,6 +378,12 @@ impl Workload {
             && self.resources.keys().any(is_gpu)
     }
 
+    /// Without `user`, the image decides, except that an MPIJob runs as user 1000.
+    pub(crate) fn may_run_as_root(&self) -> bool {
+        let uses_mpi = self.training().is_some_and(|job| job.form == TrainingForm::Mpijob);
+        self.user.map_or(!uses_mpi, |user| user == 0)
+    }
+
     /// The name of the Service for clients. A LeaderWorkerSet needs its own name for another
     /// Service.
     pub(crate) fn service_name(&self) -> String {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::omitted;
 use crate::language::design::{
-    Cni, Distribution, Existing, GpuVendor, Pool, Storage, TrainingForm, Volume, Workload,
+    Cni, Distribution, Existing, GpuVendor, Pool, Storage, Volume, Workload,
 };
 use crate::plan::topology::rails::pod_router;
 use crate::rules::Context;
@@ -91,15 +91,9 @@ fn rail_router(cx: &Context) -> Option<Diagnostic> {
     )
 }
 
-/// An MPIJob runs as user 1000 by default.
-fn may_be_root(workload: &Workload) -> bool {
-    let uses_mpi = workload.training().is_some_and(|job| job.form == TrainingForm::Mpijob);
-    workload.user.map_or(!uses_mpi, |user| user == 0)
-}
-
 fn without_root(cx: &Context, workload: &Workload, pool: &Pool) -> Option<Diagnostic> {
     // A patch can add the missing permission.
-    if may_be_root(workload) || !cx.design.patches.is_empty() {
+    if workload.may_run_as_root() || !cx.design.patches.is_empty() {
         return None;
     }
 
@@ -239,7 +233,7 @@ fn erased_directory(cx: &Context, volume: &Volume) -> Option<Diagnostic> {
 fn locked_memory(cx: &Context, workload: &Workload) -> Option<Diagnostic> {
     if cx.design.cluster.distribution != Distribution::Aks
         || !workload.rdma
-        || may_be_root(workload)
+        || workload.may_run_as_root()
     {
         return None;
     }

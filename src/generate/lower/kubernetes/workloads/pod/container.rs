@@ -16,7 +16,7 @@ use super::super::super::storage;
 use super::super::template::Template;
 use super::super::{collectives, training, transfer};
 use crate::language::design::GpuVendor;
-use crate::language::design::{Defaults, Manager, PodSecurity, VolumeId, WorkloadWord};
+use crate::language::design::{Defaults, Manager, VolumeId, WorkloadWord};
 use crate::plan::nodes::{SIDECAR_MILLICORES, resources};
 use crate::plan::simulate::startup;
 use crate::support::base::quantity::to_f64;
@@ -114,26 +114,17 @@ impl Template<'_> {
     /// What an image that starts as root can expect from a container runtime.
     fn capabilities_of_root(&self) -> Vec<&'static str> {
         let (design, workload) = (self.input.design(), self.workload);
-        // OpenShift assigns a user, and refuses these capabilities.
-        if design.cluster.pod_security == PodSecurity::Restricted
-            || design.cluster.distribution.is_platform()
-        {
-            return Vec::new();
+        if design.gives_baseline_capabilities(workload) {
+            return BASELINE_CAPABILITIES.split_whitespace().collect();
         }
 
-        if !design.lock.has(Defaults::ROOT_IN_EVERY_WORKLOAD) {
-            let is_service = workload.word() == WorkloadWord::Service && workload.user.is_none();
-            let applies = is_service && design.lock.has(Defaults::ORDINARY_IMAGES);
-            return if applies { ENTRYPOINT_CAPABILITIES.into() } else { Vec::new() };
-        }
-
-        // The commands that aic writes, for an engine or an acceptance test, need none.
-        let is_generated = workload.at.fields.is_empty() || workload.generated_engine().is_some();
-        let may_be_root = workload.user.map_or(!self.uses_mpi(), |user| user == 0);
-        if is_generated || !may_be_root {
-            return Vec::new();
-        }
-        BASELINE_CAPABILITIES.split_whitespace().collect()
+        // Older defaults have fewer capabilities, and only for services.
+        let has_entrypoint = design.lock.has(Defaults::ORDINARY_IMAGES)
+            && !design.lock.has(Defaults::ROOT_IN_EVERY_WORKLOAD)
+            && design.allows_root_capabilities()
+            && workload.word() == WorkloadWord::Service
+            && workload.user.is_none();
+        if has_entrypoint { ENTRYPOINT_CAPABILITIES.into() } else { Vec::new() }
     }
 
     fn uses_mpi(&self) -> bool {
