@@ -9,6 +9,8 @@ pub enum Event {
     /// Only these parts of a route remain.
     Narrowed(Vec<String>),
     Loses(Vec<String>),
+    /// A volume loses only this entry, which is its node affinity.
+    Moves(Vec<String>),
     LosesFlows(Vec<String>),
     Falls {
         from: String,
@@ -37,7 +39,7 @@ impl Event {
     pub fn stored(&self) -> String {
         match self {
             Self::Gone | Self::Narrowed(_) => "no longer exists".into(),
-            Self::Loses(items) => format!("loses {}", some_of(items)),
+            Self::Loses(items) | Self::Moves(items) => format!("loses {}", some_of(items)),
             Self::LosesFlows(flows) => match &flows[..] {
                 [first, rest @ ..] if !rest.is_empty() => {
                     format!("loses {first} and {}", count_of(rest.len(), "more flow"))
@@ -72,10 +74,7 @@ impl fmt::Display for Event {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Narrowed(parts) => write!(f, "is narrowed to {}", some_of(parts)),
-            // `required` is the only key of a PersistentVolume's node affinity.
-            Self::Loses(items) if items[..] == ["its previous required"] => {
-                f.write_str("moves to another node")
-            }
+            Self::Moves(_) => f.write_str("moves to another node"),
             _ => f.write_str(&self.stored()),
         }
     }

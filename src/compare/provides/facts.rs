@@ -217,9 +217,16 @@ pub struct Fact {
     pub is_only_successor: bool,
     /// The parts of this subject that the new revision has on their own.
     pub remainder: Vec<String>,
+    /// The node affinity of the PersistentVolume whose location this is.
+    pub node_affinity: Option<String>,
 }
 
 impl Fact {
+    fn has_other_nodes(&self, new: Option<&Self>) -> bool {
+        let after = new.and_then(|fact| fact.node_affinity.as_ref());
+        self.node_affinity.as_ref().zip(after).is_some_and(|(before, after)| before != after)
+    }
+
     pub fn about(&mut self, topic: Topic) -> &mut Self {
         self.topic = topic;
         self
@@ -292,6 +299,7 @@ impl Facts {
             successor: None,
             is_only_successor: false,
             remainder: Vec::new(),
+            node_affinity: None,
         })
     }
 
@@ -300,6 +308,9 @@ impl Facts {
         let current = new.0.get(subject).or_else(|| new.0.get(fact.successor.as_ref()?));
         let event = match fact.guarantee.shortfall(current.map(|fact| &fact.guarantee))? {
             Event::Gone if !fact.remainder.is_empty() => Event::Narrowed(fact.remainder.clone()),
+            Event::Loses(items) if items.len() == 1 && fact.has_other_nodes(current) => {
+                Event::Moves(items)
+            }
             event => event,
         };
 

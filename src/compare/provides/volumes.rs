@@ -138,7 +138,9 @@ fn add_claim<'a>(world: &World<'a>, claim: &Declared<'a>, facts: &mut Facts) {
 
     let class = class.and_then(|name| world.get("StorageClass", "", name));
     if let Some(backend) = world.get("PersistentVolume", "", text(&spec["volumeName"])).or(class) {
-        facts.add(format!("the backend of {volume}"), location(backend), backend).below(&bound);
+        let fact = facts.add(format!("the backend of {volume}"), location(backend), backend);
+        fact.below(&bound).node_affinity = backend.spec().get("nodeAffinity").map(Value::to_string);
+
         if let Some(copies) = copies(world, backend) {
             let subject = match backend.value["parameters"].get("numberOfReplicas") {
                 Some(_) => copies_in_class(backend.name()),
