@@ -57,66 +57,107 @@ pub(super) fn complete(design: &Design, workload: &mut Workload, r: &Reader<'_, 
     server.set_environment(workload);
 }
 
+/// The options that the design writes into `args`.
+struct Stated<'a> {
+    args: &'a [String],
+    /// The arguments, split at `=`.
+    words: Vec<&'a str>,
+}
+
+impl<'a> Stated<'a> {
+    fn new(args: &'a [String]) -> Self {
+        Self { args, words: args.iter().flat_map(|arg| arg.split('=')).collect() }
+    }
+
+    fn has(&self, names: &[&str]) -> bool {
+        self.args.iter().any(|arg| names.contains(&&*option_name(arg).replace('_', "-")))
+    }
+
+    fn has_model(&self) -> bool {
+        self.has(&["--model", "--model-path"])
+            || self.args.first().is_some_and(|arg| !arg.starts_with('-'))
+    }
+
+    /// The value of `--model`, or else the first word.
+    fn model(&self) -> Option<&'a str> {
+        let named = self.words.windows(2).find(|pair| pair[0] == "--model").map(|pair| pair[1]);
+        named.or(self.words.first().copied().filter(|_| self.has_model()))
+    }
+
+    fn degree(&self, names: &[&str]) -> Option<i64> {
+        let mut pairs = self.words.windows(2);
+        let pair = pairs.find(|pair| names.contains(&&*pair[0].replace('_', "-")))?;
+        pair[1].parse().ok().filter(|degree| *degree > 0)
+    }
+}
+
+fn option_name(option: &str) -> &str {
+    option.split('=').next().unwrap_or(option)
+}
+
 fn set_command(workload: &mut Workload, inference: &Inference, engine: Engine, server: &Server) {
     workload.command = engine.record().command.split(' ').map(str::to_owned).collect();
-    let has = |names: &[&str]| {
-        workload
-            .args
-            .iter()
-            .any(|arg| names.contains(&&*arg.split('=').next().unwrap_or(arg).replace('_', "-")))
-    };
-    let has_model = has(&["--model", "--model-path"])
-        || workload.args.first().is_some_and(|arg| !arg.starts_with('-'));
-    let model = inference.model.as_ref().filter(|_| !has_model).map(|model| match engine {
-        Engine::Vllm => model.hub.clone(),
-        Engine::Sglang => format!("--model-path={}", model.hub),
-    });
-    let mut options = server.options(workload);
-    let words: Vec<_> = workload.args.iter().flat_map(|arg| arg.split('=')).collect();
-    let degree = |names: &[&str]| {
-        words
-            .windows(2)
-            .find(|pair| names.contains(&&*pair[0].replace('_', "-")))
-            .and_then(|pair| pair[1].parse::<i64>().ok())
-            .filter(|degree| *degree > 0)
-    };
-    // If `args` sets one degree, the other degree uses the remaining GPUs.
-    let rest = |given, other: &[&str]| {
-        Some(workload.gpus.saturating_mul(workload.nodes) / degree(given)?)
-            .filter(|rest| *rest > 1)
-            .map(|rest| format!("{}={rest}", other[0]))
-    };
-    match [Engine::TENSOR, Engine::PIPELINE, Engine::DATA].map(has) {
-        [false, false, false] => options.extend(parallel_options(workload, inference)),
-        [true, false, false] => options.extend(rest(Engine::TENSOR, Engine::PIPELINE)),
-        [false, true, false] => options.extend(rest(Engine::PIPELINE, Engine::TENSOR)),
-        [false, false, true] => options.extend(rest(Engine::DATA, Engine::TENSOR)),
-        _ => {}
-    }
-    if !has(Engine::EXPERT) && !has(Engine::ALL_EXPERTS) {
-        let derived = |names: &[&str]| {
-            let value =
-                options.iter().find_map(|option| option.strip_prefix(names[0])?[1..].parse().ok());
-            degree(names).or(value).unwrap_or(1)
-        };
-        let data = if engine == Engine::Vllm { derived(Engine::DATA) } else { 1 };
-        let ranks = derived(Engine::TENSOR).saturating_mul(data);
-        let least =
-            inference.model.as_ref().map_or(1, |model| model.least_expert_parallelism(ranks));
-        let groups = inference.parallel.as_ref().map_or(1, |parallel| parallel.expert).max(least);
-        options.extend((groups > 1).then(|| match engine {
-            Engine::Vllm => Engine::ALL_EXPERTS[0].to_owned(),
-            Engine::Sglang => format!("{}={groups}", Engine::EXPERT[0]),
-        }));
-    }
-    options.retain(|option| !has(&[option.split('=').next().unwrap_or(option)]));
+    let stated = Stated::new(&workload.args);
 
-    let named = words.windows(2).find(|pair| pair[0] == "--model").map(|pair| pair[1]);
-    let hub = model.as_deref().or(named).or(words.first().copied().filter(|_| has_model));
-    if let Some(hub) = hub.filter(|_| !has(&["--served-model-name"])) {
+    let model =
+        inference.model.as_ref().filter(|_| !stated.has_model()).map(|model| match engine {
+            Engine::Vllm => model.hub.clone(),
+            Engine::Sglang => format!("--model-path={}", model.hub),
+        });
+
+    let mut options = server.options(workload);
+    options.extend(missing_degrees(workload, inference, &stated));
+    options.extend(expert_option(inference, engine, &stated, &options));
+    options.retain(|option| !stated.has(&[option_name(option)]));
+
+    if let Some(hub) = model.as_deref().or(stated.model())
+        && !stated.has(&["--served-model-name"])
+    {
         options.extend(server.names(hub));
     }
     workload.args = model.into_iter().chain(workload.args.drain(..)).chain(options).collect();
+}
+
+/// If `args` sets one degree of parallelism, another degree uses the remaining GPUs.
+fn missing_degrees(workload: &Workload, inference: &Inference, stated: &Stated) -> Vec<String> {
+    let kinds = [Engine::TENSOR, Engine::PIPELINE, Engine::DATA];
+    let (given, other) = match kinds.map(|names| stated.has(names)) {
+        [false, false, false] => return parallel_options(workload, inference),
+        [true, false, false] => (Engine::TENSOR, Engine::PIPELINE),
+        [false, true, false] => (Engine::PIPELINE, Engine::TENSOR),
+        [false, false, true] => (Engine::DATA, Engine::TENSOR),
+        _ => return Vec::new(),
+    };
+
+    let Some(degree) = stated.degree(given) else { return Vec::new() };
+    let rest = workload.gpus.saturating_mul(workload.nodes) / degree;
+    Vec::from_iter((rest > 1).then(|| format!("{}={rest}", other[0])))
+}
+
+/// Turns on expert parallelism if the design asks for it or the model's experts need it.
+fn expert_option(
+    inference: &Inference,
+    engine: Engine,
+    stated: &Stated,
+    derived: &[String],
+) -> Option<String> {
+    if stated.has(Engine::EXPERT) || stated.has(Engine::ALL_EXPERTS) {
+        return None;
+    }
+
+    let degree = |names: &[&str]| {
+        let value = derived.iter().find_map(|own| own.strip_prefix(names[0])?[1..].parse().ok());
+        stated.degree(names).or(value).unwrap_or(1)
+    };
+    let data = if engine == Engine::Vllm { degree(Engine::DATA) } else { 1 };
+    let ranks = degree(Engine::TENSOR).saturating_mul(data);
+
+    let least = inference.model.as_ref().map_or(1, |model| model.least_expert_parallelism(ranks));
+    let groups = inference.parallel.as_ref().map_or(1, |parallel| parallel.expert).max(least);
+    (groups > 1).then(|| match engine {
+        Engine::Vllm => Engine::ALL_EXPERTS[0].to_owned(),
+        Engine::Sglang => format!("{}={groups}", Engine::EXPERT[0]),
+    })
 }
 
 fn parallel_options(workload: &Workload, inference: &Inference) -> Vec<String> {

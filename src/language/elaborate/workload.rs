@@ -68,70 +68,81 @@ impl Builder<'_, '_> {
         let pool = pool_id
             .or_else(|| design.queues.get(queue?)?.pools.first().copied())
             .map(|id| &design.pools[id]);
-        let namespace = queue.map(|id| &design.queues[id].namespace);
-        let gpus = r.int("gpus").unwrap_or_else(|| default_gpus(design, pool, r));
-        let replicas =
-            r.group("parallel").map_or(1, |parallel| data_parallelism(r, &parallel, gpus));
-        let mut derived = vec![
-            ("workload", "nodes", Value::Int(1)),
-            ("workload", "gpus", Value::Int(gpus)),
-            ("parallel", "data", Value::Int(replicas)),
-            (
-                "workload",
-                "rdma",
-                Value::Bool(wants_rdma(r) && pool.is_some_and(|p| p.implies_rdma(&design.lock))),
-            ),
-            ("workload", "namespace", Value::Text(namespace.unwrap_or(&r.name()).as_str().into())),
-            ("checkpoint", "readers", Value::Int(replicas)),
-            ("disruption", "max_unavailable", Value::Int(1)),
-        ];
-        derived.extend(r.group("model").iter().flat_map(trained_model));
-        if has_engine(r) {
-            let share = gpus.clamp(1, 1024);
-            derived.extend([
-                ("workload", "cpu", Value::Int(4 * share)),
-                (
-                    "workload",
-                    "memory",
-                    Value::Quantity(Quantity::gibibytes(i128::from(24 * share) << 30)),
-                ),
-            ]);
-        }
+        let derived = derived_fields(design, r, queue, pool);
+
         let mut workload =
             Workload { queue, pool: pool_id, ..Workload::read(&r.with_derived(&derived)) };
         super::engine::complete(design, &mut workload, r);
         read_files(&mut workload, r);
+
+        // A GPU without memory of its own takes it from the pod's request.
         let shares =
             pool.is_some_and(|pool| design.gpu_models(pool).iter().any(|gpu| gpu.shared_memory));
         if let Some(taken) = workload.gpu_memory.filter(|_| shares) {
             workload.memory.value += taken.value;
         }
-        let is_ray = workload
-            .training()
-            .is_some_and(|training| training.form == crate::language::design::TrainingForm::Rayjob);
-        let has_gpu = workload.slice.is_some()
-            || pool.is_some_and(|own| workload.may_request_renamed_gpus(own))
-            || workload.gpus > 0
-            || workload.roles().iter().any(|role| role.gpus > 0);
-        // A volume would hide the shared memory through which the pod reaches the MPS daemon.
-        if has_gpu && pool.and_then(|pool| Gpus::of(design, pool)).is_some_and(Gpus::uses_mps) {
-            workload.shm = None;
-        } else if design.lock.has(crate::language::design::Defaults::GPU_SHARED_MEMORY)
-            && workload.word() != WorkloadWord::Manifest
-            && (is_ray || has_gpu && !needs_shared_memory(&workload))
-        {
-            let memory = workload
-                .roles()
-                .iter()
-                .map(|role| role.memory.whole())
-                .max()
-                .unwrap_or(workload.memory.whole());
-            workload.shm.get_or_insert(Quantity::bytes(memory / 2));
-        } else if needs_shared_memory(&workload) {
-            workload.shm = workload.shm.or(Some(Quantity::bytes(SHM)));
-        }
+
+        workload.shm = shm_size(design, &workload, pool);
         workload
     }
+}
+
+/// The defaults that depend on the queue, the pool or other fields: schema, field and value.
+fn derived_fields(
+    design: &Design,
+    r: &Reader<'_, '_>,
+    queue: Option<QueueId>,
+    pool: Option<&Pool>,
+) -> Vec<(&'static str, &'static str, Value)> {
+    let namespace = queue.map_or_else(|| r.name(), |id| design.queues[id].namespace.clone());
+    let gpus = r.int("gpus").unwrap_or_else(|| default_gpus(design, pool, r));
+    let replicas = r.group("parallel").map_or(1, |parallel| data_parallelism(r, &parallel, gpus));
+    let uses_rdma = wants_rdma(r) && pool.is_some_and(|pool| pool.implies_rdma(&design.lock));
+
+    let mut derived = vec![
+        ("workload", "nodes", Value::Int(1)),
+        ("workload", "gpus", Value::Int(gpus)),
+        ("parallel", "data", Value::Int(replicas)),
+        ("workload", "rdma", Value::Bool(uses_rdma)),
+        ("workload", "namespace", Value::Text(namespace.as_str().into())),
+        ("checkpoint", "readers", Value::Int(replicas)),
+        ("disruption", "max_unavailable", Value::Int(1)),
+    ];
+    derived.extend(r.group("model").iter().flat_map(trained_model));
+
+    if has_engine(r) {
+        let share = gpus.clamp(1, 1024);
+        let memory = Quantity::gibibytes(i128::from(24 * share) << 30);
+        derived.push(("workload", "cpu", Value::Int(4 * share)));
+        derived.push(("workload", "memory", Value::Quantity(memory)));
+    }
+    derived
+}
+
+/// The size of the pod's `/dev/shm` volume, if it gets one.
+fn shm_size(design: &Design, workload: &Workload, pool: Option<&Pool>) -> Option<Quantity> {
+    let has_gpu = workload.slice.is_some()
+        || pool.is_some_and(|own| workload.may_request_renamed_gpus(own))
+        || workload.gpus > 0
+        || workload.roles().iter().any(|role| role.gpus > 0);
+
+    // A volume would hide the shared memory through which the pod reaches the MPS daemon.
+    if has_gpu && pool.and_then(|pool| Gpus::of(design, pool)).is_some_and(Gpus::uses_mps) {
+        return None;
+    }
+    if workload.shm.is_some() {
+        return workload.shm;
+    }
+
+    let is_ray = workload.training().is_some_and(|job| job.form == TrainingForm::Rayjob);
+    if design.lock.has(Defaults::GPU_SHARED_MEMORY)
+        && workload.word() != WorkloadWord::Manifest
+        && (is_ray || has_gpu && !needs_shared_memory(workload))
+    {
+        let largest = workload.roles().iter().map(|role| role.memory.whole()).max();
+        return Some(Quantity::bytes(largest.unwrap_or(workload.memory.whole()) / 2));
+    }
+    needs_shared_memory(workload).then(|| Quantity::bytes(SHM))
 }
 
 /// An autoscaler never runs fewer replicas than its `min`.

@@ -7,6 +7,7 @@ use crate::app::cli::options::compile;
 use crate::app::cli::{CompileArgs, path_error, print_line};
 use crate::generate::bundle::state::State;
 use crate::generate::project::Target;
+use crate::language::design::Design;
 use crate::plan::topology::mac_table::{MacTable, Macs};
 use crate::plan::topology::nics;
 use crate::support::base::Sources as _;
@@ -16,66 +17,107 @@ use crate::support::disk;
 /// Imports the cells that were edited since the last build.
 pub fn import_macs(target: &Target, dir: &Path, common: &CompileArgs) -> Result<(), String> {
     let (name, in_bundle) = (nics::table(&target.entry), dir.join("hosts/nics.csv"));
-    let text = target.disk.fault(&name).map_or_else(|| Ok(target.disk.read(&name)), Err)?;
-    let text =
-        text.filter(|text| !text.trim().is_empty()).unwrap_or_else(|| nics::COLUMNS.join(","));
+    let text = read_table(target, &name)?;
     let table = parse(name.as_ref(), &text)?;
+
     let state = State::read(dir);
     if !in_bundle.is_file() || !state.differs(dir, "hosts/nics.csv", None) {
         return Ok(());
     }
-    let stored = macs(&table);
+
+    let known = Known { table: &name, stored: macs(&table), state };
     let mut edited = macs(&parse(&in_bundle, &disk::read(&in_bundle)?)?);
-    let last_built = |(host, interface): &(String, String)| state.macs.get(host)?.get(interface);
-    // Without a record of the last build, the stored address wins and the bundle is backed up.
-    let has_record = !state.files.is_empty() || state.has_local_checksums();
-    let is_new =
-        |port: &_, mac: &_| stored.get(port).is_none_or(|stored| stored != mac && has_record);
-    edited.retain(|port, mac| last_built(port) != Some(mac) && is_new(port, mac));
+    edited.retain(|port, mac| {
+        known.last_built(port) != Some(mac) && known.is_replaced(known.stored.get(port), mac)
+    });
     if edited.is_empty() {
         return Ok(());
     }
-    let c = compile(target, common)?;
-    let current: Macs = c
-        .design
-        .hosts
-        .iter()
-        .flat_map(|host| {
-            host.macs
-                .iter()
-                .map(|(interface, mac)| ((host.name.clone(), interface.clone()), mac.clone()))
-        })
-        .into_map();
-    edited.retain(|port, mac| current.get(port).is_none_or(|current| current != mac && has_record));
+
+    let current = macs_of_design(&compile(target, common)?.design);
+    edited.retain(|port, mac| known.is_replaced(current.get(port), mac));
     for (port @ (host, interface), mac) in &edited {
-        let problem = match current.get(port) {
-            _ if nics::address(mac).is_none() => "which is not a valid MAC address".to_owned(),
-            Some(other) if stored.get(port) != Some(other) => format!(
-                "but the design or its inventory sets {other}; use the same address in both"
-            ),
-            Some(other) if last_built(port) != Some(other) => {
-                format!("but {name} has {other}; use the same address in both")
-            }
-            _ => continue,
-        };
-        return Err(format!(
-            "{}: port `{interface}` of `{host}` has {mac}, {problem}",
-            in_bundle.display()
-        ));
-    }
-    let count = edited.len();
-    if count > 0 {
-        disk::replace(&target.disk.root.join(&name), &table.with(edited))?;
-        if common.shows_status() {
-            let plural = if count == 1 { "" } else { "es" };
-            print_line(&format!(
-                "copied {count} MAC address{plural} from {} to {name}; commit that file with the \
-                design",
-                in_bundle.display()
-            ))?;
+        if let Some(problem) = known.problem(port, mac, current.get(port)) {
+            let path = in_bundle.display();
+            return Err(format!("{path}: port `{interface}` of `{host}` has {mac}, {problem}"));
         }
     }
+
+    let count = edited.len();
+    if count == 0 {
+        return Ok(());
+    }
+    disk::replace(&target.disk.root.join(&name), &table.with(edited))?;
+
+    if common.shows_status() {
+        let plural = if count == 1 { "" } else { "es" };
+        print_line(&format!(
+            "copied {count} MAC address{plural} from {} to {name}; commit that file with the \
+            design",
+            in_bundle.display()
+        ))?;
+    }
     Ok(())
+}
+
+/// A host's name and the name of one of its interfaces.
+type Port = (String, String);
+
+/// The addresses that the project had before the user edited the bundle.
+struct Known<'a> {
+    /// The name of the table next to the design.
+    table: &'a str,
+    stored: Macs,
+    state: State,
+}
+
+impl Known<'_> {
+    fn last_built(&self, (host, interface): &Port) -> Option<&String> {
+        self.state.macs.get(host)?.get(interface)
+    }
+
+    /// Without a record of the last build, the old address wins and the bundle is backed up.
+    fn is_replaced(&self, old: Option<&String>, edited: &String) -> bool {
+        let has_record = !self.state.files.is_empty() || self.state.has_local_checksums();
+        old.is_none_or(|old| old != edited && has_record)
+    }
+
+    /// Why an edited address cannot replace the address that the port has in the design.
+    fn problem(&self, port: &Port, edited: &str, current: Option<&String>) -> Option<String> {
+        if nics::address(edited).is_none() {
+            return Some("which is not a valid MAC address".to_owned());
+        }
+
+        let other = current?;
+        let source = if self.stored.get(port) != Some(other) {
+            "the design or its inventory sets".to_owned()
+        } else if self.last_built(port) != Some(other) {
+            format!("{} has", self.table)
+        } else {
+            return None;
+        };
+        Some(format!("but {source} {other}; use the same address in both"))
+    }
+}
+
+/// The table next to the design, or only a header if it is missing or empty.
+fn read_table(target: &Target, name: &str) -> Result<String, String> {
+    if let Some(fault) = target.disk.fault(name) {
+        return Err(fault);
+    }
+
+    let text = target.disk.read(name).filter(|text| !text.trim().is_empty());
+    Ok(text.unwrap_or_else(|| nics::COLUMNS.join(",")))
+}
+
+fn macs_of_design(design: &Design) -> Macs {
+    let mut out = Macs::new();
+    for host in design.hosts.iter() {
+        for (interface, mac) in &host.macs {
+            out.insert((host.name.clone(), interface.clone()), mac.clone());
+        }
+    }
+    out
 }
 
 fn parse<'a>(path: &Path, text: &'a str) -> Result<MacTable<'a>, String> {
