@@ -2,11 +2,12 @@ use std::collections::BTreeMap;
 
 use crate::k8s::manifests::pods::{Amounts, requests_of};
 use crate::language::design::{
-    HostId, Manager, NumaPolicy, NumaScope, Pool, Suggest as _, WorkloadWord,
+    HostId, Manager, NumaPolicy, NumaScope, Pool, Suggest as _, Workload, WorkloadWord,
 };
 use crate::plan::nodes::resources::{format_amount, is_gpu};
 use crate::plan::nodes::{PodShape, Resources};
 use crate::plan::simulate::topology_manager::{Admission, Demand};
+use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule};
 use crate::support::base::compact::IntoMap as _;
 use crate::support::base::names::{count_of, list_of};
@@ -36,44 +37,63 @@ fn check(cx: &Context, report: &mut Report) {
     if !cx.pools().any(|(_, pool)| is_strict(pool)) {
         return;
     }
-    for (id, workload, pool) in
-        cx.workloads().filter(|(_, w, _)| w.word() != WorkloadWord::Manifest)
-    {
-        let units = cx.nodes.pods[id].iter().map(|shape| {
-            let mut requests = shape.requests.clone();
-            requests.retain(|name, _| name != "cpu" || shape.thousandths == 0);
-            let span = |resource: &str| {
-                let field = resource.split('-').next().filter(|_| !resource.contains('/'));
-                workload.at.field(field.unwrap_or(if is_gpu(resource) { "gpus" } else { "rdma" }))
-            };
-            // Generated pods have a CPU limit only if the pool pins CPUs.
-            let is_guaranteed = pool.cpu_manager == Manager::Static && !workload.can_burst();
-            let subject = workload.part_subject(&shape.name);
-            Unit { subject, shape, requests, is_guaranteed, span: Box::new(span) }
-        });
-        report.extend(units.filter_map(|unit| check_unit(cx, &unit)).next());
+
+    for (id, workload, pool) in cx.workloads() {
+        if workload.word() == WorkloadWord::Manifest {
+            continue;
+        }
+        let mut shapes = cx.nodes.pods[id].iter();
+        report.extend(
+            shapes.find_map(|shape| check_unit(cx, &generated_unit(workload, pool, shape))),
+        );
     }
+
     for group in cx.manifest_pods() {
-        let per_pod = group.pools(cx).all(|pool| pool.numa_scope == NumaScope::Pod);
-        let containers = group.pods.all_containers().map(requests_of);
-        let all: Vec<Amounts> =
-            if per_pod { vec![group.pods.requests()] } else { containers.collect() };
-        let units = all.into_iter().map(|amounts| Unit {
+        let units = manifest_units(cx, &group);
+        let Some(diagnostic) = units.iter().find_map(|unit| check_unit(cx, unit)) else { continue };
+        report.push(match diagnostic.since {
+            Some(_) => diagnostic,
+            None => diagnostic.since("0.2.0"),
+        });
+    }
+}
+
+fn generated_unit<'a>(workload: &'a Workload, pool: &Pool, shape: &'a PodShape) -> Unit<'a> {
+    // The CPU Manager aligns only whole CPUs.
+    let mut requests = shape.requests.clone();
+    requests.retain(|name, _| name != "cpu" || shape.thousandths == 0);
+
+    let span = |resource: &str| {
+        let field = resource.split('-').next().filter(|_| !resource.contains('/'));
+        workload.at.field(field.unwrap_or(if is_gpu(resource) { "gpus" } else { "rdma" }))
+    };
+
+    // Generated pods have a CPU limit only if the pool pins CPUs.
+    let is_guaranteed = pool.cpu_manager == Manager::Static && !workload.can_burst();
+    let subject = workload.part_subject(&shape.name);
+    Unit { subject, shape, requests, is_guaranteed, span: Box::new(span) }
+}
+
+/// One unit for the pod or one per container, as the scope of the pools says.
+fn manifest_units<'a>(cx: &Context, group: &'a ManifestPods) -> Vec<Unit<'a>> {
+    let all: Vec<Amounts> = if group.pools(cx).all(|pool| pool.numa_scope == NumaScope::Pod) {
+        vec![group.pods.requests()]
+    } else {
+        group.pods.all_containers().map(requests_of).collect()
+    };
+
+    let mut units = Vec::new();
+    for mut amounts in all {
+        amounts.retain(|name, thousandths| name != "cpu" || *thousandths % 1000 == 0);
+        units.push(Unit {
             subject: group.object.to_string(),
             shape: group.shape,
-            requests: (amounts.into_iter())
-                .filter(|(name, amount)| name != "cpu" || amount % 1000 == 0)
-                .map(|(name, amount)| (name, amount / 1000))
-                .into_map(),
+            requests: amounts.into_iter().map(|(name, amount)| (name, amount / 1000)).into_map(),
             is_guaranteed: group.pods.are_guaranteed(),
             span: Box::new(|resource| group.pods.asked_at(|name| name == resource)),
         });
-        let diagnostic = units.filter_map(|unit| check_unit(cx, &unit)).next();
-        report.extend(diagnostic.map(|diagnostic| match diagnostic.since {
-            Some(_) => diagnostic,
-            None => diagnostic.since("0.2.0"),
-        }));
     }
+    units
 }
 
 fn is_strict(pool: &Pool) -> bool {
@@ -127,46 +147,63 @@ fn amount(demand: &Demand, amount: i128) -> String {
     format!("{} {}", format_amount(&demand.resource, amount), demand.resource)
 }
 
+fn most(amounts: &[i128]) -> i128 {
+    amounts.iter().copied().max().unwrap_or(0)
+}
+
 fn rejected(unit: &Unit, pool: &Pool, admission: &Admission) -> Diagnostic {
-    let most = |amounts: &[i128]| amounts.iter().copied().max().unwrap_or(0);
-    let sizes = admission.managers.iter().map(|group| (group, admission.preferred_size(group)));
-    let sizes: Vec<_> = sizes.collect();
     let is_single = pool.numa_policy == NumaPolicy::SingleNumaNode;
-    let demands = sizes.iter().flat_map(|(group, size)| group.iter().map(move |d| (d, *size)));
-    let too_large = demands
-        .filter(|(d, size)| (is_single || *size == 1) && d.amount > most(&d.free))
-        .max_by_key(|(d, _)| (d.amount > most(&d.total), is_gpu(&d.resource)));
+    let too_large = too_large(admission, is_single);
     let mut diagnostic = match too_large {
-        Some((demand, _)) => RULE
-            .diagnostic(format!(
-                "{} requests {}, but one NUMA node in pool `{}` has only {} for pods",
-                unit.subject,
-                amount(demand, demand.amount),
-                pool.name,
-                format_amount(&demand.resource, most(&demand.free)),
-            ))
-            .at((unit.span)(&demand.resource), "must come from one NUMA node"),
-        None => {
-            let needs = sizes.iter().map(|(group, size)| {
-                let amounts: Vec<_> = group.iter().map(|d| amount(d, d.amount)).collect();
-                format!("{} for {}", count_of(*size as usize, "NUMA node"), amounts.join(" with "))
-            });
-            let widest = sizes.iter().max_by_key(|(_, size)| *size);
-            RULE.diagnostic(format!(
-                "pool `{}` cannot allocate the requests of {} from the same NUMA nodes",
-                pool.name, unit.subject
-            ))
-            .at(
-                (unit.span)(widest.map_or("cpu", |(group, _)| &group[0].resource)),
-                "requested here",
-            )
-            .note(format!("the kubelet prefers {}", list_of(&needs.collect::<Vec<_>>(), "and")))
-        }
+        Some(demand) => exceeds_one_node(unit, pool, demand),
+        None => needs_different_nodes(unit, pool, admission),
     };
-    if !too_large.is_some_and(|(demand, _)| is_single && demand.amount > most(&demand.total)) {
+
+    // Older releases reported only a request that exceeds an empty NUMA node.
+    if !too_large.is_some_and(|demand| is_single && demand.amount > most(&demand.total)) {
         diagnostic = diagnostic.since("0.3.0");
     }
     with_policy(diagnostic, pool).why("the kubelet rejects every pod with TopologyAffinityError")
+}
+
+/// The clearest request that must come from one NUMA node, but fits on none.
+fn too_large(admission: &Admission, is_single: bool) -> Option<&Demand> {
+    let mut demands = Vec::new();
+    for group in &admission.managers {
+        if is_single || admission.preferred_size(group) == 1 {
+            demands.extend(group.iter().filter(|demand| demand.amount > most(&demand.free)));
+        }
+    }
+    demands.into_iter().max_by_key(|own| (own.amount > most(&own.total), is_gpu(&own.resource)))
+}
+
+fn exceeds_one_node(unit: &Unit, pool: &Pool, demand: &Demand) -> Diagnostic {
+    let message = format!(
+        "{} requests {}, but one NUMA node in pool `{}` has only {} for pods",
+        unit.subject,
+        amount(demand, demand.amount),
+        pool.name,
+        format_amount(&demand.resource, most(&demand.free)),
+    );
+    RULE.diagnostic(message).at((unit.span)(&demand.resource), "must come from one NUMA node")
+}
+
+fn needs_different_nodes(unit: &Unit, pool: &Pool, admission: &Admission) -> Diagnostic {
+    let mut needs = Vec::new();
+    for group in &admission.managers {
+        let nodes = count_of(admission.preferred_size(group) as usize, "NUMA node");
+        let amounts = Vec::from_iter(group.iter().map(|demand| amount(demand, demand.amount)));
+        needs.push(format!("{nodes} for {}", amounts.join(" with ")));
+    }
+
+    let widest = admission.managers.iter().max_by_key(|group| admission.preferred_size(group));
+    let message = format!(
+        "pool `{}` cannot allocate the requests of {} from the same NUMA nodes",
+        pool.name, unit.subject
+    );
+    RULE.diagnostic(message)
+        .at((unit.span)(widest.map_or("cpu", |group| &group[0].resource)), "requested here")
+        .note(format!("the kubelet prefers {}", list_of(&needs, "and")))
 }
 
 /// Reports a node on which the scheduler, which ignores NUMA nodes, can place too many of the pods.

@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 use crate::k8s::manifests::Manifest;
 use crate::language::design::{
-    Defaults, Design, Host, HostId, Level, Pool, PoolId, Workload, WorkloadId, gpu_choice,
+    Defaults, Design, Gpu, Host, HostId, Level, Pool, PoolId, Workload, WorkloadId, gpu_choice,
 };
 use crate::plan::nodes::admission::{Applicant, is_among};
 use crate::plan::nodes::resources::{amount, satisfies};
@@ -242,29 +242,34 @@ fn candidates(design: &Design, nodes: &Nodes, pods: &mut Table<Workload, Vec<Pod
     // The key is the pool and the node shapes on which the pod fits.
     type CacheKey = (PoolId, Vec<Id<NodeShape>>);
     let mut known: BTreeMap<CacheKey, Arc<[HostId]>> = BTreeMap::new();
+
     for (workload, shapes) in design.workloads.iter().zip(pods) {
         let Some(id) = design.pool_of(workload) else { continue };
         let pool = &design.pools[id];
         let parts = if pool.mixed { workload.parts() } else { Vec::new() };
+        let host_with_data = design.hosts_with_data(workload).next();
+
         for (index, shape) in shapes.iter_mut().enumerate() {
             let mut eligible = eligible_shapes(nodes, &samples[id], &shape.needs());
-            if let Some(models) =
-                parts.get(index).and_then(|part| gpu_choice::models(design, part, pool))
-            {
-                eligible.retain(|node| {
-                    let own = design.hosts[samples[id][node]].system.gpu_model();
-                    own.is_some_and(|own| models.iter().any(|gpu| gpu.name == own.name))
-                });
+            let models = parts.get(index).and_then(|part| gpu_choice::models(design, part, pool));
+            if let Some(models) = models {
+                eligible.retain(|node| has_gpu_among(design, samples[id][node], &models));
             }
+
             let hosts = known.entry((id, eligible)).or_insert_with_key(|(_, eligible)| {
                 hosts_with_shapes(design, nodes, &pool.hosts, eligible)
             });
-            shape.candidates = match design.hosts_with_data(workload).next() {
+            shape.candidates = match host_with_data {
                 Some(only) => hosts.iter().copied().filter(|host| *host == only).collect(),
                 None => hosts.clone(),
             };
         }
     }
+}
+
+fn has_gpu_among(design: &Design, host: HostId, models: &[&Gpu]) -> bool {
+    let Some(own) = design.hosts[host].system.gpu_model() else { return false };
+    models.iter().any(|gpu| gpu.name == own.name)
 }
 
 /// The first host of each shape in a pool.

@@ -356,91 +356,157 @@ fn spans(
     if design.cluster.scheduler != Scheduler::Kueue {
         return gpu_pools;
     }
-    let gpus = |pool: PoolId| totals[pool].iter().filter(|(name, _)| is_gpu(name));
 
-    // A flavor needs no label of its own if no GPU and no quota lies outside it.
-    let covers_all = |pools: &[PoolId]| {
-        design.lock.has(Defaults::FLAVORS_WITHOUT_LABELS)
-            && design.pools.with_ids().all(|(id, pool)| pool.gpu.is_none() || pools.contains(&id))
-            && design.queues.iter().all(|queue| {
-                queue.quotas.is_empty()
-                    && queue.pools.len() == pools.len()
-                    && queue.pools.iter().all(|pool| pools.contains(pool))
-            })
-    };
-    let can_span = |pools: &[PoolId]| {
-        pools.len() > 1
-            && (can_label(design, pools) || covers_all(pools))
-            && pools.iter().all(|pool| {
-                nodes.levels[*pool] == nodes.levels[pools[0]]
-                    && gpus(*pool).map(|row| row.0).eq(gpus(pools[0]).map(|row| row.0))
-            })
-    };
+    // A queue without a cohort is a cohort of its own.
     let mut cohorts: BTreeMap<Result<&str, QueueId>, Vec<QueueId>> = BTreeMap::new();
     for (id, queue) in design.queues.with_ids().filter(|(id, _)| !gpu_pools[*id].is_empty()) {
         cohorts.entry(queue.root_cohort().ok_or(id)).or_default().push(id);
     }
+
     let mut out = design.queues.map(|_| Vec::new());
     for members in cohorts.into_values() {
         let pools = &gpu_pools[members[0]];
-        let all: i128 = pools.iter().flat_map(|pool| gpus(*pool)).map(|row| row.1).sum();
         let is_alike =
             |id: &QueueId| gpu_pools[*id] == *pools && design.queues[*id].quotas.is_empty();
+        if !members.iter().all(is_alike) || !can_be_one_flavor(design, nodes, totals, pools) {
+            continue;
+        }
+
         // A quota of all GPUs divides exactly.
-        let is_partial = |id: &QueueId| i128::from(design.queues[*id].gpus.unwrap_or(0)) < all;
-        if can_span(pools) && members.iter().all(is_alike) && members.iter().any(is_partial) {
-            members.into_iter().for_each(|id| out[id] = pools.clone());
+        let all: i128 = pools.iter().flat_map(|pool| gpus_in(&totals[*pool]).into_values()).sum();
+        if members.iter().all(|id| i128::from(design.queues[*id].gpus.unwrap_or(0)) >= all) {
+            continue;
+        }
+        for id in members {
+            out[id] = pools.clone();
         }
     }
     out
+}
+
+fn gpus_in(resources: &Resources) -> Resources {
+    let mut gpus = resources.clone();
+    gpus.retain(|name, _| is_gpu(name));
+    gpus
+}
+
+fn can_be_one_flavor(
+    design: &Design,
+    nodes: &Nodes,
+    totals: &Table<Pool, Resources>,
+    pools: &[PoolId],
+) -> bool {
+    let [first, _, ..] = *pools else { return false };
+    if !can_label(design, pools) && !needs_no_label(design, pools) {
+        return false;
+    }
+
+    let gpus = gpus_in(&totals[first]);
+    pools.iter().all(|pool| {
+        nodes.levels[*pool] == nodes.levels[first] && gpus_in(&totals[*pool]).keys().eq(gpus.keys())
+    })
+}
+
+/// A flavor needs no label of its own if no GPU and no quota lies outside it.
+fn needs_no_label(design: &Design, pools: &[PoolId]) -> bool {
+    let has_only_these = |queue: &Queue| {
+        queue.quotas.is_empty()
+            && queue.pools.len() == pools.len()
+            && queue.pools.iter().all(|pool| pools.contains(pool))
+    };
+
+    design.lock.has(Defaults::FLAVORS_WITHOUT_LABELS)
+        && design.pools.with_ids().all(|(id, pool)| pool.gpu.is_none() || pools.contains(&id))
+        && design.queues.iter().all(has_only_these)
 }
 
 /// Each queue's share of each of its pools. A quota for several pools first covers the queue's
 /// declared workloads, and then fills the pools in order, as far as other queues leave room.
 pub fn divide(design: &Design) -> Table<Queue, Vec<Share>> {
     let mut out = design.queues.map(|queue| stated_shares(design, queue));
-    let is_open = |queue: &Queue| queue.pools.len() > 1 && queue.quotas.is_empty();
-    if !design.queues.iter().any(is_open) {
+    if !design.queues.iter().any(has_undivided_quota) {
         return out;
     }
-    let mut free = design.pools.map(|pool| i128::from(gpus_of_pool(design, pool)));
-    let sizes = free.clone();
-    out.iter().flatten().for_each(|share| free[share.pool] -= i128::from(share.gpus));
-    let demands = demands(design);
-    let open = || design.queues.with_ids().filter(|(_, queue)| is_open(queue));
-    let demand = |id: QueueId, shares: &[Share]| {
-        let of = |share: &Share| demands.get(&(id, share.pool)).copied().unwrap_or_default();
-        [0, 1].map(|kind| Vec::from_iter(shares.iter().map(|share| of(share)[kind])))
-    };
-    for (id, queue) in open() {
-        let [largest, sum] = demand(id, &out[id]);
-        let room = Vec::from_iter(out[id].iter().map(|share| free[share.pool].max(0)));
-        let parts = split(queue.gpus.unwrap_or(0).into(), &[&largest, &sum], &room);
-        let mut lend = queue.lend;
-        for (share, gpus) in out[id].iter_mut().zip(parts) {
-            (share.gpus, share.lend) = (gpus as i64, lend.min(gpus as i64));
-            lend -= share.lend;
-            free[share.pool] -= gpus;
-        }
-    }
-    let mut lent: BTreeMap<(Option<&str>, PoolId), i128> = BTreeMap::new();
-    for (queue, shares) in design.queues.iter().zip(&out) {
-        for share in shares {
-            *lent.entry((queue.root_cohort(), share.pool)).or_default() += i128::from(share.lend);
-        }
-    }
-    for (id, queue) in open().filter(|(_, queue)| queue.borrow > 0) {
-        let shares = &mut out[id];
-        let [largest, sum] = demand(id, shares).map(|all| {
-            Vec::from_iter(all.iter().zip(&*shares).map(|(gpus, own)| gpus - i128::from(own.gpus)))
-        });
-        let others =
-            |share: &Share| lent[&(queue.root_cohort(), share.pool)] - i128::from(share.lend);
-        let room = Vec::from_iter(shares.iter().map(|share| others(share).min(sizes[share.pool])));
-        let parts = split(queue.borrow.into(), &[&largest, &sum], &room);
-        shares.iter_mut().zip(parts).for_each(|(share, gpus)| share.borrow = gpus as i64);
-    }
+
+    let sizes = design.pools.map(|pool| i128::from(gpus_of_pool(design, pool)));
+    let division = Division { design, sizes, demands: demands(design) };
+    division.divide_quotas(&mut out);
+    division.divide_borrowing(&mut out);
     out
+}
+
+fn has_undivided_quota(queue: &Queue) -> bool {
+    queue.pools.len() > 1 && queue.quotas.is_empty()
+}
+
+struct Division<'a> {
+    design: &'a Design,
+    /// The GPUs of each pool.
+    sizes: Table<Pool, i128>,
+    demands: BTreeMap<(QueueId, PoolId), [i128; 2]>,
+}
+
+impl Division<'_> {
+    fn queues(&self) -> impl Iterator<Item = (QueueId, &Queue)> {
+        self.design.queues.with_ids().filter(|(_, queue)| has_undivided_quota(queue))
+    }
+
+    /// The GPUs that the largest gang and all workloads need in each pool, beyond the queue's share.
+    fn unmet_demand(&self, id: QueueId, shares: &[Share]) -> [Vec<i128>; 2] {
+        let (mut largest, mut sum) = (Vec::new(), Vec::new());
+        for share in shares {
+            let [gang, all] = self.demands.get(&(id, share.pool)).copied().unwrap_or_default();
+            largest.push(gang - i128::from(share.gpus));
+            sum.push(all - i128::from(share.gpus));
+        }
+        [largest, sum]
+    }
+
+    fn divide_quotas(&self, shares: &mut Table<Queue, Vec<Share>>) {
+        let mut free = self.sizes.clone();
+        for share in shares.iter().flatten() {
+            free[share.pool] -= i128::from(share.gpus);
+        }
+
+        for (id, queue) in self.queues() {
+            let [largest, sum] = self.unmet_demand(id, &shares[id]);
+            let room = Vec::from_iter(shares[id].iter().map(|share| free[share.pool].max(0)));
+            let parts = split(queue.gpus.unwrap_or(0).into(), &[&largest, &sum], &room);
+
+            let mut lend = queue.lend;
+            for (share, gpus) in shares[id].iter_mut().zip(parts) {
+                share.gpus = gpus as i64;
+                share.lend = lend.min(share.gpus);
+                lend -= share.lend;
+                free[share.pool] -= gpus;
+            }
+        }
+    }
+
+    /// A queue can borrow in a pool what the other queues of its cohort lend there.
+    fn divide_borrowing(&self, shares: &mut Table<Queue, Vec<Share>>) {
+        let mut lent: BTreeMap<(Option<&str>, PoolId), i128> = BTreeMap::new();
+        for (id, queue) in self.design.queues.with_ids() {
+            for share in &shares[id] {
+                *lent.entry((queue.root_cohort(), share.pool)).or_default() +=
+                    i128::from(share.lend);
+            }
+        }
+
+        for (id, queue) in self.queues().filter(|(_, queue)| queue.borrow > 0) {
+            let mut room = Vec::new();
+            for share in &shares[id] {
+                let by_others = lent[&(queue.root_cohort(), share.pool)] - i128::from(share.lend);
+                room.push(by_others.min(self.sizes[share.pool]));
+            }
+
+            let [largest, sum] = self.unmet_demand(id, &shares[id]);
+            let parts = split(queue.borrow.into(), &[&largest, &sum], &room);
+            for (share, gpus) in shares[id].iter_mut().zip(parts) {
+                share.borrow = gpus as i64;
+            }
+        }
+    }
 }
 
 /// The shares that the design states. The others are zero.
