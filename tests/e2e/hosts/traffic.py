@@ -17,6 +17,7 @@ from kit.runner import EXAMPLES, sh
 from stock import applications, mirror
 from stock.user import edit, get, play
 
+CURL_TIMEOUT = 28
 TRAINING_SCRIPT = """import torch, torch.distributed as dist
 dist.init_process_group("gloo")
 total = torch.tensor(dist.get_rank() + 1)
@@ -56,8 +57,17 @@ def use_notebook(address, namespace, controller):
     assert saved.read_text() == "saved by the client"
 
 
+def request_from(source, address):
+    return ["curl", "-sSo/dev/null", "-m20", "--interface", source, f"http://{address}/api"]
+
+
 def status_from(source, address):
-    return sh("curl", "-sSo/dev/null", "-m20", "-w%{http_code}", "--interface", source, f"http://{address}/api")
+    return sh(*request_from(source, address), "-w%{http_code}")
+
+
+def is_dropped(source, address):
+    """Whether the request times out before it has a connection."""
+    return sh(*request_from(source, address), "-w%{num_connects}", codes=(0, CURL_TIMEOUT)) == "0"
 
 
 def in_pod(workload, *command):
@@ -125,9 +135,14 @@ def readme():
     check_file_modes()
     assert "accepting connections" in in_pod("notebook", "pg_isready", "-h", "db.db.svc")
 
-    # `reaches` admits the pod at the gateway, and other clients stay out.
+    # `reaches` admits the pod at the gateway.
     assert "version" in in_pod("db", "busybox", "wget", "-qO-", f"http://{gateway}/api")
-    assert status_from(mirror.ADDRESS, gateway) == "403"
+
+    # ServiceLB can give any client a pod's address, so the Service now drops clients outside `from`.
+    service = get("service", "traefik", "-n", "kube-system")
+    assert "192.168.1.0/24" in service["spec"]["loadBalancerSourceRanges"]
+    assert status_from("192.168.1.1", gateway) == "200"
+    assert is_dropped(mirror.ADDRESS, gateway)
 
 
 def university():
