@@ -79,6 +79,25 @@ fn the_migration_names_the_wider_access() {
 }
 
 #[test]
+fn the_migration_names_the_capabilities_of_root_only_if_a_pod_gets_them() {
+    for (workload, gets_them) in [
+        ("service { pool = gpus, SERVICE }", true),
+        ("service { pool = gpus, SERVICE, user = 1000 }", false),
+        (
+            "training { pool = gpus, SERVICE, nodes = 2, form = mpijob, command = [\"train\"] }",
+            false,
+        ),
+    ] {
+        let files = locked(&design(&format!("workload app : {workload}")));
+        let root = directory(&["cluster.aic", "cluster.lock"].map(|name| (name, &*files[name])));
+
+        let (_, output, errors) = aic(root.path(), &["lock", "--defaults", "--dry-run"]);
+        assert!(output.contains("Wider access:"), "{output}{errors}");
+        assert_eq!(output.contains("root can get the capabilities"), gets_them, "{workload}");
+    }
+}
+
+#[test]
 fn a_stated_level_always_applies() {
     for name in ["tools", "default"] {
         let text = "addon a { CHART, namespace = \"X\" }

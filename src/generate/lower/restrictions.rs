@@ -130,10 +130,7 @@ pub(crate) fn wider_access(old: &Compilation, new: &Compilation) -> Vec<String> 
     let mut generated =
         new.design.workloads.iter().filter(|own| own.word() != WorkloadWord::Manifest);
     if new.design.allows_stated_privileges() && !old.design.allows_stated_privileges() {
-        if generated
-            .clone()
-            .any(|own| own.user.unwrap_or(0) == 0 && own.generated_engine().is_none())
-        {
+        if generated.clone().any(|own| new.design.gives_baseline_capabilities(own)) {
             lines.push("root can get the capabilities of `baseline` in generated pods".to_owned());
         }
         if generated.any(|own| own.capabilities.iter().any(|name| name == "SETUID")) {
