@@ -211,6 +211,16 @@ fn a_workload_mounts_a_directory_of_a_host() {
 }
 
 #[test]
+fn a_directory_on_another_host_is_a_loss() {
+    let on = |host: &str| {
+        let volume = format!("host = {host}, existing = \"/data/images\", size =");
+        lab(&[(LONGHORN, "local_path"), ("size =", &volume)])
+    };
+    let losses = compared(&on("ws[1]"), &on("ws[2]")).losses;
+    assert!(losses.iter().any(|loss| loss.message.contains("moves to another node")), "{losses:?}");
+}
+
+#[test]
 fn an_export_names_only_the_nodes_that_read_it() {
     let server = "nfs { server = \"192.168.1.211:/x\", capacity = 1TB }";
     let files = lab(&[
