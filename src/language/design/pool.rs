@@ -106,6 +106,13 @@ impl Pool {
         self.rdma.is_some() || self.offers_rdma() && is_asked
     }
 
+    /// A cluster can advertise each GPU model as a resource of its own, such as `nvidia.com/a100`.
+    pub(crate) fn may_rename_gpus_to(&self, resource: &str) -> bool {
+        matches!(self.resources.get("nvidia.com/gpu"), Some(super::Amount::Count(0)))
+            && resource.starts_with("nvidia.com/")
+            && !self.provided_rdma.iter().any(|name| name == resource)
+    }
+
     /// Whether the user's taints keep out the pods that do not name the pool.
     pub(crate) fn is_reserved(&self, lock: &Lock) -> bool {
         !self.taints.is_empty() && lock.has(Defaults::RESERVED_POOLS_LAST)

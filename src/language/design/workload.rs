@@ -370,12 +370,8 @@ pub(crate) const GENERATED: Span =
 pub const MOST_JOBS: i64 = 1000;
 
 impl Workload {
-    /// A cluster can advertise each GPU model as a resource of its own, such as `nvidia.com/a100`.
     pub(crate) fn may_request_renamed_gpus(&self, pool: &super::Pool) -> bool {
-        let is_gpu =
-            |name: &String| name.starts_with("nvidia.com/") && !pool.provided_rdma.contains(name);
-        matches!(pool.resources.get("nvidia.com/gpu"), Some(super::Amount::Count(0)))
-            && self.resources.keys().any(is_gpu)
+        self.resources.keys().any(|name| pool.may_rename_gpus_to(name))
     }
 
     /// Without `user`, the image decides, except that an MPIJob runs as user 1000.

@@ -1,8 +1,10 @@
 //! The RuntimeClass of a pool, which also schedules pods onto that pool.
 
+use super::resources::gpus;
 use super::sandbox;
 use crate::language::design::{
-    Allocation, Capability, Defaults, Design, Distribution, Existing, GpuVendor, Pool, Runtime,
+    Allocation, Capability, Defaults, Design, Distribution, Existing, GpuVendor, HostId, Pool,
+    Runtime,
 };
 
 /// Returns the name and handler of a pool's RuntimeClass.
@@ -47,6 +49,19 @@ pub(crate) fn provided_class(design: &Design, pool: &Pool) -> Option<&'static st
     let needs_class = matches!(design.cluster.distribution, K3s | Rke2 | Talos);
     (needs_class && is_tenant(design) && plugin(design, pool) == Some(GpuVendor::Nvidia))
         .then_some("nvidia")
+}
+
+/// The installed class for a pod that requests this resource, wherever the pod runs.
+pub(crate) fn provided_class_for(design: &Design, resource: &str) -> Option<&'static str> {
+    for pool in design.pools.iter().filter(|pool| pool.runtime == Runtime::Default) {
+        let Some(class) = provided_class(design, pool) else { continue };
+
+        let is_advertised = |host: &HostId| gpus(design, pool, *host).contains_key(resource);
+        if pool.hosts.iter().any(is_advertised) || pool.may_rename_gpus_to(resource) {
+            return Some(class);
+        }
+    }
+    None
 }
 
 /// The vendor whose device plugin allocates the pool's GPUs. `None` for DRA, which needs no runtime

@@ -16,7 +16,7 @@ use crate::language::design::{Defaults, Pool, PoolId, Scheduler, Workload, Workl
 use crate::plan::nodes::admission::is_placed;
 use crate::plan::nodes::queues::quotas::default_priority;
 use crate::plan::nodes::queues::requests::priority;
-use crate::plan::nodes::runtime::provided_class;
+use crate::plan::nodes::runtime::{provided_class, provided_class_for};
 use crate::plan::nodes::{
     NodeTaint, PodShape, Resources, gpu_resource, pool_label, resources, runtime,
 };
@@ -147,13 +147,27 @@ fn object_insertions(
         }
         out.extend(add_labels(text, &object.root, &labels));
     }
-    if let Some(pool) = d.pool_of(workload) {
-        let has_choice = workload.queue.is_some_and(|queue| d.queues[queue].pools.len() > 1);
-        out.extend(
-            object.pods.iter().flat_map(|pods| placement(input, text, pods, pool, has_choice)),
-        );
+
+    let has_choice = workload.queue.is_some_and(|queue| d.queues[queue].pools.len() > 1);
+    for pods in &object.pods {
+        let Some(spec) = pods.spec() else { continue };
+        match d.pool_of(workload).filter(|_| is_placed(pods) && !chooses_hosts(spec)) {
+            Some(pool) => out.extend(placement(input, text, spec, pool, has_choice)),
+            None => out.extend(gpu_runtime(input, text, pods)),
+        }
     }
     out
+}
+
+/// A tenant's GPU pod needs the installed RuntimeClass even if it chooses its nodes itself.
+fn gpu_runtime(input: &Input, text: &str, pods: &Pods) -> Option<Insertion> {
+    pods.pointer.as_ref()?;
+    let spec = pods.spec().filter(|spec| spec.get("runtimeClassName").is_none())?;
+
+    let mut requests = pods.requests();
+    requests.retain(|_, amount| *amount > 0);
+    let class = requests.keys().find_map(|name| provided_class_for(input.design(), name))?;
+    Some(entry(text, spec, "runtimeClassName", class))
 }
 
 /// Inserts an entry at the start of a mapping.
@@ -185,18 +199,14 @@ fn add_labels(text: &str, root: &Node, labels: &[(&str, String)]) -> Vec<Inserti
     missing.map(|(key, value)| entry(text, existing, key, value)).collect()
 }
 
-/// Adds the pool's RuntimeClass, or its node selector and tolerations. Skips pods that already
-/// constrain their placement.
+/// Adds the pool's RuntimeClass, or its node selector and tolerations.
 fn placement(
     input: &Input,
     text: &str,
-    pods: &Pods,
+    spec: &Node,
     id: PoolId,
     has_choice: bool,
 ) -> Vec<Insertion> {
-    let Some(spec) = pods.spec().filter(|spec| is_placed(pods) && !chooses_hosts(spec)) else {
-        return Vec::new();
-    };
     match runtime::class(input.design(), &input.design().pools[id]) {
         Some((class, _)) => {
             // Kueue does not read the RuntimeClass when it chooses among a queue's pools.
@@ -215,8 +225,7 @@ fn selector_insertions(input: &Input, text: &str, spec: &Node, id: PoolId) -> Ve
         false => serde_json::json!(pool.selector).to_string(),
     };
     let mut out = vec![entry(text, spec, "nodeSelector", &selector)];
-    let class =
-        provided_class(input.design(), pool).filter(|_| spec.get("runtimeClassName").is_none());
+    let class = provided_class(input.design(), pool);
     out.extend(class.map(|class| entry(text, spec, "runtimeClassName", class)));
 
     let taints = input.taints(id);
