@@ -13,6 +13,7 @@ pub mod enum_values;
 pub mod examples;
 mod first_year;
 pub mod flows;
+mod foreign_nodes;
 mod gitops;
 mod host_networks;
 mod ignored_fields;

@@ -5,6 +5,7 @@ use std::fmt::Display;
 
 use super::Artifacts;
 use super::kubernetes::gpu::Modules;
+use super::kubernetes::node_selection;
 use crate::generate::Compilation;
 use crate::language::design::devices::AMD_PARTITIONING;
 use crate::language::design::devices::identity::renames_ports;
@@ -454,7 +455,17 @@ impl Assumptions<'_> {
         }
 
         let unnamed = Vec::from_iter(pool.hosts.iter().filter(|host| !design.states_name(**host)));
-        if !unnamed.is_empty()
+        if node_selection::labels_by_selector(self.c, pool, artifacts) {
+            self.add(
+                format!(
+                    "All nodes with the labels `{}` belong to pool `{}`, and you run \
+                    `kubernetes/nodes/apply.sh` after the provider adds or replaces one",
+                    node_selection::selector(pool),
+                    pool.name
+                ),
+                "`hostname` of each host limits the script to those nodes",
+            );
+        } else if !unnamed.is_empty()
             && artifacts.files.contains_key(&format!("kubernetes/nodes/{}.yaml", pool.name))
         {
             let names = quoted(unnamed.iter().map(|host| &design.hosts[**host].name));

@@ -340,4 +340,7 @@ impl Defaults {
 
     /// The node exporter also tolerates a `NoExecute` taint of a pool.
     pub(crate) const EXPORTER_ON_ALL_NODES: Self = Self::Sixth;
+
+    /// The unnamed nodes of an existing cluster get their labels through the pool's selector.
+    pub(crate) const LABELS_BY_SELECTOR: Self = Self::Sixth;
 }

@@ -7,6 +7,7 @@ import shutil
 import threading
 from pathlib import Path
 
+import node_names
 import patch_verdicts
 import patches
 import pod_security
@@ -196,6 +197,8 @@ main(
         "pod-security": pod_security.test,
         "ready-devices": ready_devices.test,
         "server-orders": server_orders.test,
+        "selected-nodes": node_names.test_selected,
+        "dotted-names": node_names.test_dotted,
         "argo-waves": test_argo_waves,
         "small-hosts": test_small_hosts,
         "helm": lambda: test_chart("none"),

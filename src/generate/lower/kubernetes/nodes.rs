@@ -8,7 +8,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use super::super::kinds::{StringMap, string_map};
 use super::super::object::Document;
 use super::super::{Artifacts, Content};
-use super::Input;
+use super::{Input, node_selection};
 use crate::language::design::{
     Design, Distribution, Existing, HostId, NetworkId, Pool, PoolId, PoolRole,
 };
@@ -16,6 +16,9 @@ use crate::plan::nodes::{NodeTaint, pool_label};
 use crate::support::base::escape::shell_word;
 
 const APPLY: &str = include_str!("apply.sh");
+
+/// The line of `apply.sh` after which the Node objects are in a variable.
+const READ_OBJECTS: &str = "nodes=$(kubectl kustomize .)\n";
 
 /// The header of `taints.sh`.
 const SCRIPT: &str = "#!/bin/sh\n# Taints nodes that have already joined. New nodes use \
@@ -34,9 +37,15 @@ pub fn lower(input: &Input, artifacts: &mut Artifacts) {
         artifacts.objects(format!("kubernetes/nodes/{}.yaml", pool.name), nodes);
     }
     if !is_empty {
-        artifacts.text("kubernetes/nodes/apply.sh", APPLY);
+        let apply = apply_script(input, artifacts);
+        artifacts.text("kubernetes/nodes/apply.sh", apply);
         artifacts.text("kubernetes/nodes/taints.sh", script(input));
     }
+}
+
+fn apply_script(input: &Input, artifacts: &Artifacts) -> String {
+    let selection = node_selection::script(input.compilation, artifacts).unwrap_or_default();
+    APPLY.replacen(READ_OBJECTS, &format!("{READ_OBJECTS}{selection}"), 1)
 }
 
 /// The aic labels that nothing in the bundle uses. They are not added to existing nodes.
