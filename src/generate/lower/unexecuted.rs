@@ -35,7 +35,7 @@ const FEATURES: &[Feature] = &[
     },
     Feature {
         name: "OpenShift",
-        not_executed: "The installer and the catalog's operators",
+        not_executed: "The installer, adding a worker, the catalog's operators and pods with `anyuid`",
         is_used: |d, _| d.cluster.distribution == Openshift,
     },
     Feature {
@@ -84,6 +84,11 @@ const FEATURES: &[Feature] = &[
         is_used: |d, _| has_rdma(d, |mode| matches!(mode, Rdma::Efa | Rdma::Gke)),
     },
     Feature {
+        name: "A provider's RDMA resource",
+        not_executed: "Jobs and acceptance tests that request the resource",
+        is_used: |d, _| d.pools.iter().any(|pool| !pool.provided_rdma.is_empty()),
+    },
+    Feature {
         name: "NVIDIA GPUs",
         not_executed: "The driver, CUDA programs and NCCL traffic",
         is_used: |d, _| gpu_vendors(d).any(|vendor| vendor == GpuVendor::Nvidia),
@@ -110,7 +115,7 @@ const FEATURES: &[Feature] = &[
     },
     Feature {
         name: "Cilium and Calico",
-        not_executed: "Pod traffic and the enforcement of network policies",
+        not_executed: "Address allocation, pod traffic and the enforcement of network policies",
         is_used: |d, _| {
             !d.cluster.has(Existing::Cni)
                 && d.cluster.pods.iter().any(|pods| matches!(pods.cni, Cni::Cilium | Cni::Calico))
@@ -130,6 +135,11 @@ const FEATURES: &[Feature] = &[
         name: "ACME certificates",
         not_executed: "The HTTP challenge through a real gateway",
         is_used: |d, _| d.gateways.iter().any(|own| own.issuer() == Some(IssuerWord::Acme)),
+    },
+    Feature {
+        name: "OIDC login",
+        not_executed: "kubelogin with an identity provider, its scopes and `OIDC_OPTIONS`",
+        is_used: |d, _| d.cluster.issuer().is_some(),
     },
     Feature {
         name: "Ceph",
