@@ -7,10 +7,11 @@ use super::super::super::kinds::{KustomizePatch, PatchTarget};
 use super::super::super::{Artifacts, FolderSettings, object::Document};
 use super::super::rdma::{attached_ports, attachments};
 use super::super::{Input, scheduling};
+use super::insertions::{Insertion, entry, separators, with_insertions};
 use crate::generate::Compilation;
 use crate::k8s::manifests::kustomize::KUSTOMIZATIONS;
 use crate::k8s::manifests::pods::Amounts;
-use crate::k8s::manifests::yaml::{self, Node};
+use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Manifest, Object, Pods, kinds};
 use crate::language::design::{Defaults, Pool, PoolId, Scheduler, Workload, WorkloadKind};
 use crate::plan::nodes::admission::is_placed;
@@ -99,9 +100,6 @@ fn patch_document(workload: &Workload, additions: &[Addition]) -> Document {
         .fold(document, |document, (i, reason)| document.because(&format!("/{i}"), reason))
 }
 
-/// A byte offset and the string to insert there.
-type Insertion = (usize, String);
-
 /// Inserts the pool placement and the queue label into the manifest. All other bytes are unchanged.
 fn with_placement(input: &Input, workload: &Workload, manifest: &Manifest) -> String {
     let objects = manifest.objects.iter();
@@ -113,16 +111,8 @@ fn with_placement(input: &Input, workload: &Workload, manifest: &Manifest) -> St
             manifest.objects.iter().filter_map(|object| add_namespace(&manifest.text, object)),
         );
     }
-    // kubectl reads one JSON value after another, but Kustomize needs separators.
-    insertions
-        .extend(yaml::json_starts(&manifest.text)[1..].iter().map(|at| (*at, "\n---\n".into())));
-
-    // A template that is shared through a YAML anchor must be edited only once.
-    insertions.sort();
-    insertions.dedup();
-    let mut out = manifest.text.to_string();
-    insertions.into_iter().rev().for_each(|(at, text)| out.insert_str(at, &text));
-    out
+    insertions.extend(separators(&manifest.text));
+    with_insertions(&manifest.text, insertions)
 }
 
 /// The queue label and placement fields to insert into an object.
@@ -168,24 +158,6 @@ fn gpu_runtime(input: &Input, text: &str, pods: &Pods) -> Option<Insertion> {
     requests.retain(|_, amount| *amount > 0);
     let class = requests.keys().find_map(|name| provided_class_for(input.design(), name))?;
     Some(entry(text, spec, "runtimeClassName", class))
-}
-
-/// Inserts an entry at the start of a mapping.
-fn entry(text: &str, map: &Node, key: &str, value: &str) -> Insertion {
-    let at = map.span.start as usize;
-    // A JSON file stays valid JSON.
-    if map.in_braces() && text.trim_start().starts_with('{') && text[at..].starts_with('"') {
-        let json = match yaml::parse(map.span.file, value).0.first() {
-            Some(parsed) if value.starts_with(['{', '[', '"']) => parsed.json(),
-            _ => json!(value),
-        };
-        return (at, format!("{}: {json}, ", json!(key)));
-    }
-    if map.in_braces() {
-        return (at, format!("{key}: {value}, "));
-    }
-    let column = at - text[..at].rfind('\n').map_or(0, |line| line + 1);
-    (at, format!("{key}: {value}\n{}", " ".repeat(column)))
 }
 
 /// Adds the labels whose keys the object does not have.

@@ -3,6 +3,7 @@
 
 mod autoscale;
 mod collectives;
+mod insertions;
 mod interface;
 mod manifest;
 mod pod;
