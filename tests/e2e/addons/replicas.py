@@ -13,11 +13,13 @@ from kit.bundle import edit
 
 HPA = ("autoscaling/v2", "HorizontalPodAutoscaler")
 AUTOSCALE = "autoscale { min = 6, max = 12, metric = requests, target = 10 }"
-SERVER = """workload llm : inference {
+# A changed limit per host replaces the pods. The limit is the same for a `replicas` or `max` of 9 to 16.
+REPLICAS = "replicas = 10"
+SERVER = f"""workload llm : inference {{
   image = "registry.example.com/serve:1", gpus = 1, cpu = 2, memory = 8GiB
-  port http { number = 8000 }
-  replicas = 8
-}"""
+  port http {{ number = 8000 }}
+  {REPLICAS}
+}}"""
 
 
 def record_replicas():
@@ -48,56 +50,56 @@ def begin():
     designs.build(SERVER)
     installation.start()
     installation.install()
-    return has_pods(8), record_replicas()
+    return has_pods(10), record_replicas()
 
 
 def add_and_remove(apply):
     original, history = begin()
 
-    edit("replicas = 8", f"replicas = 8\n  {AUTOSCALE}")
+    edit(REPLICAS, f"{REPLICAS}\n  {AUTOSCALE}")
     apply()
     assert eventually(lambda: api.condition(api.items(*HPA)[0], "AbleToScale"))
     installation.install_again()
-    assert set(history) == {8}, history
+    assert set(history) == {10}, history
     assert pods("llm") == original, "the pods were replaced"
 
     # The HPA now writes the number through the scale subresource.
-    edit("min = 6", "min = 9")
+    edit("min = 6", "min = 11")
     apply()
-    scaled = has_pods(9)
+    scaled = has_pods(11)
     assert has_used_scale()
     installation.install_again()
 
-    edit(AUTOSCALE.replace("min = 6", "min = 9"), "")
-    edit("replicas = 8", "replicas = 7")
+    edit(AUTOSCALE.replace("min = 6", "min = 11"), "")
+    edit(REPLICAS, "replicas = 9")
     apply()
-    assert has_pods(7) < scaled and not api.items(*HPA)
+    assert has_pods(9) < scaled and not api.items(*HPA)
 
-    edit("replicas = 7", "replicas = 10")
+    edit("replicas = 9", "replicas = 12")
     apply()
-    has_pods(10)
-    assert list(dict.fromkeys(history)) == [8, 9, 7, 10], history
+    has_pods(12)
+    assert list(dict.fromkeys(history)) == [10, 11, 9, 12], history
 
 
 def remove_unused():
     """`autoscale` replaces `replicas`. The HPA never writes the number, so only the hand-over owns it."""
     original, history = begin()
 
-    edit("replicas = 8", AUTOSCALE)
+    edit(REPLICAS, AUTOSCALE)
     installation.roll_out()
     assert pods("llm") == original, "the pods were replaced"
     assert not has_used_scale()
 
-    edit(AUTOSCALE, "replicas = 7")
+    edit(AUTOSCALE, "replicas = 9")
     installation.roll_out()
-    has_pods(7)
+    has_pods(9)
     installation.install_again()
-    assert list(dict.fromkeys(history)) == [8, 7], history
+    assert list(dict.fromkeys(history)) == [10, 9], history
 
 
 def two_metrics():
     blocks = f"{AUTOSCALE}\n  autoscale {{ min = 2, max = 14, metric = queue_depth, target = 5 }}"
-    designs.build(SERVER.replace("replicas = 8", blocks))
+    designs.build(SERVER.replace(REPLICAS, blocks))
     installation.start()
     installation.install()
 

@@ -159,7 +159,7 @@ def lose_metrics(controller):
 def change_controller():
     """The printed rollouts replace Prometheus Adapter with KEDA, and go back. Each autoscaler then adds a pod."""
     designs.build(
-        replicas.SERVER.replace("replicas = 8", replicas.AUTOSCALE), settings="autoscaling { controller = hpa }"
+        replicas.SERVER.replace(replicas.REPLICAS, replicas.AUTOSCALE), settings="autoscaling { controller = hpa }"
     )
     start(*PROVIDERS.values())
     replicas.has_pods(6)
