@@ -124,10 +124,10 @@ fn server_monitor(input: &Input, flow: &Flow) -> Option<Document> {
     let endpoint = Endpoint { port: port.name.clone(), port_number, interval: "15s" };
 
     let object = monitor(&workload.namespace, (NAME, &server.name), endpoint);
-    let name = match flow.reason {
-        Reason::Autoscaling => server.name.clone(),
-        _ => format!("{}.{}", server.name, workload.namespace),
+    let (name, field) = match flow.reason {
+        Reason::Autoscaling => (server.name.clone(), "autoscale"),
+        _ => (format!("{}.{}", server.name, workload.namespace), ""),
     };
-    let document = input.for_prometheus((&workload.at, "autoscale"), &name, object);
+    let document = input.for_prometheus((&workload.at, field), &name, object);
     Some(document.because("", reason))
 }
