@@ -11,11 +11,11 @@ use super::fields::{self, Field, Path, Step};
 use super::files::{self, Difference, File};
 use super::impact::manifest_releases::Paths;
 use super::impact::{self, Fact, UNKNOWN, When, gitops, overrides, versions};
-use super::machines;
 use super::objects::{self, Document, Object, kind_of};
 use super::provenance::{Override, Provenance};
 use super::rail_policies;
 use super::{Alias, Change, ChangeKind, Impact, Plan, Side, Texts, Touched, charts, scope, tables};
+use super::{machines, node_labels};
 use crate::compare::subject::{Setting, Subject};
 use crate::generate::lower::provision::{InstallPlan, PATH};
 use crate::k8s::manifests::identity::ObjectId;
@@ -396,7 +396,8 @@ impl ImpactAnalyzer<'_> {
         let object = &document.object;
         let fact = match gitops::release(&object.file, &object.value) {
             Some((release, _)) if gitops::installs(self.new, release) => None,
-            _ => Some(fact_of(object, When::Removed))
+            _ => node_labels::of_removed(&object.value, self.after)
+                .or(Some(fact_of(object, When::Removed)))
                 .filter(|_| self.is_in_use(&document.subject) || is_of_addon(object)),
         };
         self.add(Changed::document(name, document, &self.maps[0], ""), ChangeKind::Removed, fact);
@@ -425,7 +426,9 @@ impl ImpactAnalyzer<'_> {
         });
         let selected = rail_policies::selected(&object.value, self.after, self.before);
         let is_harmless = is_new_release || selected.is_some_and(|hosts| hosts.is_empty());
-        self.add(subject, kind, (!is_harmless).then(|| fact_of(object, When::Added)));
+        let fact = node_labels::of_added(&object.value, self.before)
+            .or((!is_harmless).then(|| fact_of(object, When::Added)));
+        self.add(subject, kind, fact);
     }
 
     /// Analyzes an object that is in both bundles. `before` is its old name if it was renamed.
@@ -612,7 +615,9 @@ impl ImpactAnalyzer<'_> {
     }
 
     fn text(&mut self, path: &str, kind: ChangeKind) {
+        let of_selector = node_labels::of_selector(path, [self.old, self.new]);
         let fact = match &kind {
+            _ if of_selector.is_some() => of_selector,
             _ if BundlePath(path).is_derived() => None,
             ChangeKind::Added { .. } => Some(fact_of_file("", path, When::Added)),
             ChangeKind::Removed => Some(fact_of_file("", path, When::Removed)),

@@ -21,6 +21,7 @@ mod hosts;
 pub mod impact;
 pub mod live;
 mod machines;
+mod node_labels;
 pub mod objects;
 mod plan;
 mod pool_moves;
@@ -148,6 +149,8 @@ pub struct Comparison {
     /// Whether the new bundle has the script that labels nodes.
     #[serde(skip)]
     labels_nodes: bool,
+    #[serde(skip)]
+    label_steps: rollout::LabelSteps,
     #[serde(skip)]
     addon_steps: rollout::AddonSteps,
     #[serde(skip)]
@@ -289,6 +292,7 @@ impl Comparison {
             prerequisites: rollout::Prerequisites::added(sides),
             eks_steps: rollout::EksSteps::between(sides),
             labels_nodes: sides[1].read("kubernetes/nodes/apply.sh").is_some(),
+            label_steps: rollout::LabelSteps::between(&self, sides),
             addon_steps: rollout::AddonSteps::between(&self, sides),
             ..self
         }
@@ -345,6 +349,7 @@ fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, Stri
         prerequisites: Default::default(),
         eks_steps: Default::default(),
         labels_nodes: false,
+        label_steps: Default::default(),
         addon_steps: Default::default(),
         claim_users: Vec::new(),
         rail_agents: Default::default(),

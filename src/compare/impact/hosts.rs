@@ -7,6 +7,10 @@ const CPU: &str = "https://kubernetes.io/docs/tasks/administer-cluster/cpu-manag
 const MEMORY: &str = "https://kubernetes.io/docs/tasks/administer-cluster/memory-manager/";
 const STATE: &str =
     "the kubelet cannot start with the old policy's state file; drain the node and delete the file";
+const EXISTING_LABELS: &str = "docs/reference/import.md";
+const STOPS_GPU_WORKLOADS: &str = "the MIG manager stops all GPU workloads on the node";
+const MIG_MANAGER: &str =
+    "https://docs.nvidia.com/datacenter/cloud-native/gpu-operator/latest/gpu-operator-mig.html";
 
 const fn leaves(why: &'static str) -> Fact {
     Fact::new(&[], "", Impact::Rebuild, why, "docs/operations.md")
@@ -22,6 +26,28 @@ pub static NEW_HARDWARE: &Fact = &Fact::new(
     Impact::Reboot,
     "the machine must be off while it is moved or its parts are changed",
     "docs/operations.md",
+);
+
+pub(crate) static UNLABELLED: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::None,
+    "the node stays in the cluster, and loses the labels that the design no longer has",
+    EXISTING_LABELS,
+);
+
+pub(crate) static MIG_SWITCHED: &Fact =
+    &Fact::new(&[], "", Impact::Drain, STOPS_GPU_WORKLOADS, MIG_MANAGER);
+
+pub(crate) static SELECTED: &Fact =
+    &Fact::new(&[], "", Impact::None, "the pool's labels are compared separately", EXISTING_LABELS);
+
+pub(crate) static NEW_SELECTOR: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::Unknown,
+    "other nodes can get the pool's labels, which can change their MIG layout or GPU sharing",
+    EXISTING_LABELS,
 );
 
 pub static NEW_BMC_ADDRESS: &Fact = &Fact::new(
@@ -198,8 +224,8 @@ pub const FACTS: &[Fact] = &[
         &["Node"],
         "metadata.labels.nvidia_com/mig_config",
         Impact::Drain,
-        "the MIG manager stops all GPU workloads on the node",
-        "https://docs.nvidia.com/datacenter/cloud-native/gpu-operator/latest/gpu-operator-mig.html",
+        STOPS_GPU_WORKLOADS,
+        MIG_MANAGER,
     ),
     Fact::new(
         &["Node"],

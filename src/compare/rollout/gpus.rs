@@ -1,9 +1,10 @@
 //! Repartitions GPUs and restarts their drivers.
 
 use super::super::fields::{Field, Step};
+use super::super::impact::hosts::MIG_SWITCHED;
 use super::super::machines::{MIG_LABEL, MIG_LAYOUTS, repartitioned};
 use super::super::plan::Host;
-use super::super::{Change, Impact};
+use super::super::{Change, ChangeKind, Impact};
 use super::platforms::fields;
 use super::stages::Stage;
 use super::{Action, Rollout, Task, any_in, select};
@@ -28,16 +29,28 @@ fn layout(change: &Change) -> Option<&str> {
     if !change.is(kinds::NODE) {
         return None;
     }
-    let is_label =
-        |field: &&Field| matches!(field.path.0.last(), Some(Step::Key(key)) if key == MIG_LABEL);
-    let label = fields(change).iter().find(is_label)?;
-    Some(label.new.as_ref().and_then(|value| value.as_str()).unwrap_or("all-disabled"))
+
+    let new = match &change.what {
+        ChangeKind::Added { value } if change.follows(MIG_SWITCHED) => {
+            value["metadata"]["labels"].get(MIG_LABEL)
+        }
+        ChangeKind::Removed if change.follows(MIG_SWITCHED) => None,
+        _ => fields(change).iter().find(|field| is_layout(field))?.new.as_ref(),
+    };
+    Some(new.and_then(|value| value.as_str()).unwrap_or("all-disabled"))
+}
+
+fn is_layout(field: &Field) -> bool {
+    matches!(field.path.0.last(), Some(Step::Key(key)) if key == MIG_LABEL)
+}
+
+fn layout_of<'a>(host: &Host, changes: &[&'a Change]) -> Option<&'a str> {
+    layout(changes.iter().find(|change| change.name_if(kinds::NODE) == Some(&host.name))?)
 }
 
 /// Sets the layout of a node, and waits until the MIG manager reports a new success.
-fn relabel(name: &str, changes: &[&Change]) -> Vec<Action> {
-    let change = changes.iter().copied().find(|change| change.name_if(kinds::NODE) == Some(name));
-    let mut commands = match change.and_then(layout).map(shell_word) {
+fn relabel(name: &str, layout: Option<&str>) -> Vec<String> {
+    let mut commands = match layout.map(shell_word) {
         Some(layout) => vec![format!(
             "kubectl label node {name} --overwrite {MIG_LABEL}={layout} {MIG_LABEL}.state-"
         )],
@@ -54,7 +67,25 @@ fn relabel(name: &str, changes: &[&Change]) -> Vec<Action> {
     let state = r"{.metadata.labels.nvidia\.com/mig\.config\.state}";
     let wait = format!("kubectl wait node/{name} --timeout=30m '--for=jsonpath={state}=success'");
     commands.push(wait);
-    commands.into_iter().map(Action::Run).collect()
+    commands
+}
+
+/// Repartitions the nodes that match a selector, one at a time.
+fn relabel_selected(selector: &str, layout: Option<&str>, releases_gpus: bool) -> Action {
+    const NODE: &str = "\"$node\"";
+    let operate = |command: &str| format!("sh install/operate.sh {command} {NODE}");
+
+    let mut steps = Vec::from_iter(releases_gpus.then(|| operate("release-gpus")));
+    steps.push(operate("drain"));
+    steps.extend(relabel(NODE, layout));
+    steps.push(operate("uncordon"));
+
+    Action::Run(format!(
+        "(nodes=$(kubectl get nodes -l {} -o 'jsonpath={{.items[*].metadata.name}}') && \
+        for node in $nodes; do {} || exit; done)",
+        shell_word(selector),
+        steps.join(" && ")
+    ))
 }
 
 impl Rollout<'_> {
@@ -66,16 +97,42 @@ impl Rollout<'_> {
             layout(change).is_some() || has_edited_layout && change.file == MIG_LAYOUTS
         });
         let hosts = self.touched(changes.clone());
+        let unnamed = self.touched_without_names(&changes);
 
-        let updated = self.touched(self.changes(&[Stage::Workloads]));
+        let updates = self.changes(&[Stage::Workloads]);
+        let updated =
+            [self.touched(updates.clone()), self.touched_without_names(&updates)].concat();
         let updated_pools = Vec::from_iter(updated.iter().map(|host| &host.pool));
 
+        // Without layouts, the new ClusterPolicy stops the manager that must remove the partitions.
+        let mut removed = self.changes(&[Stage::Removal]).into_iter();
+        let keeps_manager = removed.all(|change| change.file != MIG_LAYOUTS);
+        let has_nodes = !hosts.is_empty() || !unnamed.is_empty();
+
         let mut task = Task::new("Partition the GPUs", &changes);
-        if !hosts.is_empty() && any_in(&all, Folder::Gpu) {
+        if has_nodes && keeps_manager && any_in(&all, Folder::Gpu) {
             task.actions.push(self.apply("kubernetes/gpu"));
         }
+
+        for host in unnamed {
+            let Some(selector) = self.comparison.label_steps.selector(&host.pool) else {
+                task.ask(format!(
+                    "on one node of pool {} after another: drain it, set a changed label \
+                    {MIG_LABEL} or else delete its MIG manager pod, and uncordon it after \
+                    {MIG_LABEL}.state is `success`",
+                    host.pool
+                ));
+                continue;
+            };
+            let releases_gpus = updated_pools.contains(&&host.pool);
+            task.actions.push(relabel_selected(selector, layout_of(host, &changes), releases_gpus));
+        }
+
         self.in_batches(&mut task, &hosts, |hosts| {
-            let actions = hosts.iter().flat_map(|host| relabel(&host.name, &changes));
+            let commands =
+                hosts.iter().flat_map(|host| relabel(&host.name, layout_of(host, &changes)));
+            let actions = commands.map(Action::Run);
+
             // The old pods fit on fewer and fewer nodes, so their budget would block a drain.
             let mut all = vec![
                 Action::Note(

@@ -10,6 +10,7 @@ mod early;
 mod eks;
 mod gpus;
 mod hosts;
+mod labels;
 mod longhorn;
 mod losses;
 mod machines;
@@ -35,6 +36,7 @@ use serde::Serialize;
 pub(super) use claims::ClaimUser;
 pub(super) use early::RailAgents;
 pub(super) use eks::EksSteps;
+pub(super) use labels::LabelSteps;
 pub use markdown::markdown;
 pub(super) use network::moved_cables;
 pub(super) use platforms::unmirrored;
@@ -314,6 +316,20 @@ impl<'a> Rollout<'a> {
         let touched =
             BTreeSet::from_iter(places.iter().map(|index| &self.before.hosts[*index].name));
         self.staying.iter().copied().filter(|host| touched.contains(&host.name)).collect()
+    }
+
+    /// One host of each disturbed pool whose nodes no command can name.
+    fn touched_without_names(&self, changes: &[&Change]) -> Vec<&'a Host> {
+        let places = super::scope::combine(changes.iter().map(|change| &change.touches)).0;
+        let unnamed = self.unnamed_pools();
+
+        let mut first = BTreeMap::new();
+        for host in places.iter().map(|index| &self.before.hosts[*index]) {
+            if self.after.cluster.is_cloud() || unnamed.contains(&*host.pool) {
+                first.entry(&host.pool).or_insert(host);
+            }
+        }
+        first.into_values().collect()
     }
 }
 

@@ -36,6 +36,9 @@ impl Stage {
     /// The stage that applies a change, or `None` if the change needs no action. The first rule
     /// that matches the path of the changed file decides.
     pub fn of(change: &Change) -> Option<Self> {
+        if super::labels::is_unlabelled(change) {
+            return Some(Self::Objects);
+        }
         if needs_no_action(change) {
             return None;
         }

@@ -455,7 +455,8 @@ impl Assumptions<'_> {
         }
 
         let unnamed = Vec::from_iter(pool.hosts.iter().filter(|host| !design.states_name(**host)));
-        if node_selection::labels_by_selector(self.c, pool, artifacts) {
+        let is_selected = artifacts.files.contains_key(&node_selection::selector_file(&pool.name));
+        if is_selected {
             self.add(
                 format!(
                     "All nodes with the labels `{}` belong to pool `{}`, and you run \
@@ -465,7 +466,9 @@ impl Assumptions<'_> {
                 ),
                 "`hostname` of each host limits the script to those nodes",
             );
-        } else if !unnamed.is_empty()
+        }
+        if !unnamed.is_empty()
+            && (!is_selected || node_selection::hosts_differ(pool, artifacts))
             && artifacts.files.contains_key(&format!("kubernetes/nodes/{}.yaml", pool.name))
         {
             let names = quoted(unnamed.iter().map(|host| &design.hosts[**host].name));

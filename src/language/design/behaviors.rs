@@ -343,4 +343,7 @@ impl Defaults {
 
     /// The unnamed nodes of an existing cluster get their labels through the pool's selector.
     pub(crate) const LABELS_BY_SELECTOR: Self = Self::Sixth;
+
+    /// A manifest's pod gets its pool's selector and tolerations beside its own.
+    pub(crate) const MERGED_PLACEMENT: Self = Self::Sixth;
 }

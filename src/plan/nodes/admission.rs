@@ -12,7 +12,7 @@ use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Object, Pods};
 use crate::language::design::devices::{Discovered, Gpus};
 use crate::language::design::{
-    Design, Existing, HostId, Pool, PoolId, PoolRole, QueueId, Scheduler, Workload,
+    Defaults, Design, Existing, HostId, Pool, PoolId, PoolRole, QueueId, Scheduler, Workload,
 };
 
 /// The reason that a pod cannot run on a node.
@@ -93,6 +93,14 @@ pub fn is_placed(pods: &Pods) -> bool {
     pods.pointer.is_some() && pods.controller.kind() != "DaemonSet"
 }
 
+/// Whether the bundle adds that placement. Older defaults skip a pod that has a part of one.
+pub(crate) fn gets_placement(design: &Design, pods: &Pods) -> bool {
+    let fields = ["runtimeClassName", "nodeSelector", "affinity", "nodeName"];
+    let has_own = pods.spec().is_some_and(|spec| fields.iter().any(|key| spec.get(key).is_some()));
+
+    is_placed(pods) && (!has_own || design.lock.has(Defaults::MERGED_PLACEMENT))
+}
+
 /// The queue in the design to which the object is submitted.
 pub fn queue_of(design: &Design, workload: &Workload, object: &Object) -> Option<QueueId> {
     match object.queue() {
@@ -142,6 +150,16 @@ pub(crate) fn certainly_selects(design: &Design, nodes: &Nodes, spec: &Node, hos
         let labels = Labels { is_strict: true, ..Labels::new(design, nodes, pool, host) };
         labels.missing(spec).is_none() && labels.match_affinity(spec)
     })
+}
+
+impl Nodes {
+    /// Another pool that has a host with all labels of this pool's `selector`.
+    pub(crate) fn also_selected<'a>(&self, design: &'a Design, pool: &Pool) -> Option<&'a Pool> {
+        let matches = |host: &HostId| {
+            pool.selector.iter().all(|(key, value)| self.labels[*host].get(key) == Some(value))
+        };
+        design.pools.iter().find(|other| other.name != pool.name && other.hosts.iter().any(matches))
+    }
 }
 
 /// Returns the pool that uses a RuntimeClass, and the class name.

@@ -1,14 +1,17 @@
 """Runs kubernetes/nodes/apply.sh on nodes whose names have dots, or are not in the design."""
 
 import shutil
+import threading
+import time
 from pathlib import Path
 
 from kit import control_plane
 from kit.bundle import DESIGN, edit
-from kit.control_plane import create, items, new
+from kit.control_plane import create, items, kubectl, new
 from kit.runner import aic, replace_program, sh
 
 GROUP = "example.com/group"
+MIG = "nvidia.com/mig.config"
 SHARING = "nvidia.com/device-plugin.config"
 
 RENTED = """use std
@@ -47,7 +50,8 @@ def start(design):
 
 def join(groups):
     """Registers nodes with only the label that their provider sets."""
-    nodes = [new("Node", name) for name in groups]
+    status = {"conditions": [{"type": "Ready", "status": "True"}], "nodeInfo": {"bootID": "first"}}
+    nodes = [new("Node", name, status=status) for name in groups]
     for node in nodes:
         node["metadata"]["labels"] = {GROUP: groups[node["metadata"]["name"]]}
     create(nodes)
@@ -83,6 +87,68 @@ def test_selected():
     nodes = apply()
     assert not labelled(nodes, "example.com/team")
     assert set(labelled(nodes, "example.com/owner")) == {"cl1-x", "1234", "named.example.com", "cl1-new"}
+
+
+def roll_out(old, new):
+    """Changes the design, and runs the printed commands that change nodes."""
+    shutil.copy(DESIGN, "old.aic")
+    edit(old, new)
+    aic("build")
+
+    for line in aic("rollout", "old.aic", "cluster.aic", codes=(0, 1)).splitlines():
+        if line.startswith(("kubectl label ", "(nodes=", "sh kubernetes/nodes/")):
+            sh("sh", "-ec", line, cwd="build")
+    return {node["metadata"]["name"]: node for node in items("nodes")}
+
+
+def test_unlabelled():
+    start(RENTED)
+    join({"first": "shared", "second": "next", "third": "whole"})
+    assert labelled(apply(), SHARING) == {"first": "shared"}
+
+    nodes = roll_out(f'"{GROUP}" = "shared"', f'"{GROUP}" = "next"')
+    assert labelled(nodes, SHARING) == {"second": "shared"}
+
+    nodes = roll_out(', labels = { "example.com/tier" = "true" }', "")
+    assert nodes["third"]["metadata"]["labels"] == {GROUP: "whole"}
+
+
+def test_unequal():
+    start(
+        RENTED.replace(
+            "host shared[2] : workstation {", 'host shared[2] : workstation { labels = { slot = "s{index}" },'
+        )
+    )
+    join({"shared-1": "shared", "provided": "shared"})
+
+    nodes = apply()
+    assert labelled(nodes, SHARING).keys() == {"shared-1", "provided"}
+    assert labelled(nodes, "slot") == {"shared-1": "s1"}
+
+
+def manage_mig(cordoned):
+    """Stands for the MIG manager, and records whether each node was cordoned when it had work."""
+    while True:
+        for node in items("nodes"):
+            name, labels = node["metadata"]["name"], node["metadata"]["labels"]
+            if MIG in labels and f"{MIG}.state" not in labels:
+                cordoned[name] = node["spec"].get("unschedulable", False)
+                kubectl(f"label node {name} {MIG}.state=success")
+        time.sleep(0.5)
+
+
+def test_mig():
+    start(RENTED.replace("host whole[1] : workstation { gpu = t4", "host whole[2] : workstation { gpu = h100_pcie"))
+    join({"first": "whole", "second": "whole", "other": "shared"})
+    apply()
+
+    cordoned = {}
+    threading.Thread(target=manage_mig, args=(cordoned,), daemon=True).start()
+    nodes = roll_out("hosts = whole,", 'hosts = whole, gpu { mig { layout = ["3g.40gb", "3g.40gb"] } },')
+
+    assert cordoned == {"first": True, "second": True}
+    assert labelled(nodes, MIG).keys() == {"first", "second"}
+    assert not any(node["spec"].get("unschedulable") for node in nodes.values())
 
 
 def test_dotted():

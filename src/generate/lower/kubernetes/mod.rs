@@ -6,7 +6,7 @@ mod dra;
 pub mod gateways;
 pub mod gpu;
 pub(crate) mod namespaces;
-pub(super) mod node_selection;
+pub(crate) mod node_selection;
 mod nodes;
 mod observability;
 mod pods;

@@ -4,55 +4,59 @@
 use serde_json::Value;
 
 use super::super::Artifacts;
+use super::super::object::Document;
 use crate::generate::Compilation;
 use crate::language::design::{Defaults, Pool};
 use crate::support::base::escape::shell_word;
 
 const SELECT: &str = include_str!("select.sh");
 
-/// The part of `apply.sh` that gives the Node objects the names of the real nodes.
-pub(super) fn script(c: &Compilation, artifacts: &Artifacts) -> Option<String> {
+/// The file with a pool's selector, in the syntax of kubectl.
+pub(crate) fn selector_file(pool: &str) -> String {
+    format!("kubernetes/nodes/{pool}.selector")
+}
+
+pub(crate) fn selector(pool: &Pool) -> String {
+    Vec::from_iter(pool.selector.iter().map(|(key, value)| format!("{key}={value}"))).join(",")
+}
+
+/// Writes the selectors. Returns the part of `apply.sh` that gives the Node objects the names of
+/// the real nodes.
+pub(super) fn lower(c: &Compilation, artifacts: &mut Artifacts) -> String {
     let mut calls = String::new();
-    for pool in c.design.pools.iter().filter(|pool| labels_by_selector(c, pool, artifacts)) {
-        calls += &format!("select_nodes {}", shell_word(&selector(pool)));
+    for pool in c.design.pools.iter() {
+        if !can_select(c, pool) || objects(pool, artifacts).len() < pool.hosts.len() {
+            continue;
+        }
+        artifacts.text(selector_file(&pool.name), selector(pool) + "\n");
+
+        calls += &format!("select_nodes {}", shell_word(&pool.name));
         for host in pool.hosts.iter().filter(|host| c.design.is_unnamed(pool, **host)) {
             calls += &format!(" {}", shell_word(&c.design.hosts[*host].name));
         }
         calls.push('\n');
     }
 
-    (!calls.is_empty()).then(|| SELECT.replacen("# SELECTIONS\n", &calls, 1))
+    if calls.is_empty() { calls } else { SELECT.replacen("# SELECTIONS\n", &calls, 1) }
 }
 
-/// The selector in the syntax of kubectl.
-pub(crate) fn selector(pool: &Pool) -> String {
-    Vec::from_iter(pool.selector.iter().map(|(key, value)| format!("{key}={value}"))).join(",")
-}
-
-/// Whether `apply.sh` labels every node that matches the pool's selector.
-pub(crate) fn labels_by_selector(c: &Compilation, pool: &Pool, artifacts: &Artifacts) -> bool {
+fn can_select(c: &Compilation, pool: &Pool) -> bool {
     c.design.lock.has(Defaults::LABELS_BY_SELECTOR)
         && pool.nodes.is_none()
         && pool.hosts.iter().any(|host| c.design.is_unnamed(pool, *host))
-        && has_equal_objects(pool, artifacts)
-        && !selects_other_hosts(c, pool)
+        && c.nodes.also_selected(&c.design, pool).is_none()
+}
+
+fn objects<'a>(pool: &Pool, artifacts: &'a Artifacts) -> Vec<&'a Document> {
+    let all = artifacts.documents_under(&format!("kubernetes/nodes/{}.yaml", pool.name));
+    all.into_iter().map(|(_, document)| document).collect()
 }
 
 /// Only its name can tell which node gets a label that differs between hosts, such as the rack.
-fn has_equal_objects(pool: &Pool, artifacts: &Artifacts) -> bool {
-    fn settings(node: &Value) -> [&Value; 3] {
-        [&node["metadata"]["labels"], &node["metadata"]["annotations"], &node["spec"]]
+pub(crate) fn hosts_differ(pool: &Pool, artifacts: &Artifacts) -> bool {
+    fn settings(Document { value, .. }: &Document) -> [&Value; 3] {
+        [&value["metadata"]["labels"], &value["metadata"]["annotations"], &value["spec"]]
     }
 
-    let nodes = artifacts.documents_under(&format!("kubernetes/nodes/{}.yaml", pool.name));
-    nodes.len() == pool.hosts.len()
-        && nodes.iter().all(|(_, node)| settings(&node.value) == settings(&nodes[0].1.value))
-}
-
-fn selects_other_hosts(c: &Compilation, pool: &Pool) -> bool {
-    let others = c.design.pools.iter().filter(|other| other.name != pool.name);
-    others.flat_map(|other| &other.hosts).any(|host| {
-        let labels = &c.nodes.labels[*host];
-        pool.selector.iter().all(|(key, value)| labels.get(key) == Some(value))
-    })
+    objects(pool, artifacts).windows(2).any(|pair| settings(pair[0]) != settings(pair[1]))
 }

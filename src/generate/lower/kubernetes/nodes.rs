@@ -43,8 +43,8 @@ pub fn lower(input: &Input, artifacts: &mut Artifacts) {
     }
 }
 
-fn apply_script(input: &Input, artifacts: &Artifacts) -> String {
-    let selection = node_selection::script(input.compilation, artifacts).unwrap_or_default();
+fn apply_script(input: &Input, artifacts: &mut Artifacts) -> String {
+    let selection = node_selection::lower(input.compilation, artifacts);
     APPLY.replacen(READ_OBJECTS, &format!("{READ_OBJECTS}{selection}"), 1)
 }
 

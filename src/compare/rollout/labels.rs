@@ -1,0 +1,119 @@
+//! Removes the labels of nodes that `kubernetes/nodes/apply.sh` no longer reaches.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::super::impact::hosts::{MIG_SWITCHED, UNLABELLED};
+use super::super::machines::MIG_LABEL;
+use super::super::{Change, ChangeKind, Comparison, Side};
+use super::Action;
+use crate::generate::lower::kubernetes::node_selection::selector_file;
+use crate::support::base::escape::shell_word;
+
+#[derive(Debug, Default)]
+pub(in crate::compare) struct LabelSteps {
+    /// The selector of each pool whose nodes are labelled without their names.
+    selectors: BTreeMap<String, String>,
+    removals: Vec<String>,
+}
+
+/// Whether a Node object has left the bundle, although its host stays.
+pub(super) fn is_unlabelled(change: &Change) -> bool {
+    change.what == ChangeKind::Removed
+        && (change.follows(UNLABELLED) || change.follows(MIG_SWITCHED))
+}
+
+fn selector_of(side: &Side, pool: &str) -> Option<String> {
+    Some(side.read(&selector_file(pool))?.trim().to_owned())
+}
+
+impl LabelSteps {
+    pub(in crate::compare) fn between(comparison: &Comparison, [old, new]: [&Side; 2]) -> Self {
+        let mut steps = Self::default();
+        for pool in &comparison.before.pools {
+            let selectors = [old, new].map(|side| selector_of(side, &pool.name));
+            steps.remove_labels(comparison, old, &pool.name, &selectors);
+
+            if let [old, new] = selectors
+                && let Some(selector) = new.or(old)
+            {
+                steps.selectors.insert(pool.name.clone(), selector);
+            }
+        }
+        steps
+    }
+
+    pub(super) fn selector(&self, pool: &str) -> Option<&str> {
+        self.selectors.get(pool).map(String::as_str)
+    }
+
+    pub(super) fn removals(&self) -> impl Iterator<Item = Action> {
+        self.removals.iter().cloned().map(Action::Run)
+    }
+
+    fn remove_labels(
+        &mut self,
+        comparison: &Comparison,
+        old: &Side,
+        pool: &str,
+        selectors: &[Option<String>; 2],
+    ) {
+        let file = format!("kubernetes/nodes/{pool}.yaml");
+        let of_pool = comparison.changes.iter().filter(|change| change.file == file);
+        let unlabelled = of_pool.filter(|change| is_unlabelled(change));
+        let names = BTreeSet::from_iter(unlabelled.filter_map(|own| Some(&*own.id()?.name)));
+
+        match selectors {
+            [Some(before), Some(after)] if before != after => {
+                let keys = BTreeSet::from_iter(old_labels(old, &file).into_values().flatten());
+
+                // A node has left the pool if it lacks any one label of the new selector.
+                for label in after.split(',').filter(|own| before.split(',').all(|old| old != *own))
+                {
+                    let left = format!("{before},{}", label.replacen('=', "!=", 1));
+                    self.remove(&format!("-l {}", shell_word(&left)), &keys);
+                }
+            }
+            _ if names.is_empty() => {}
+            [selector, _] => {
+                let mut labels = old_labels(old, &file);
+                for host in comparison.after.hosts.iter().filter(|own| names.contains(&*own.name)) {
+                    let mut keys = labels.remove(&host.name).unwrap_or_default();
+                    keys.retain(|key| host.labels.get(key).is_none());
+
+                    let nodes = match selector {
+                        Some(selector) => format!("-l {}", shell_word(selector)),
+                        None => {
+                            format!("--field-selector metadata.name={}", shell_word(&host.name))
+                        }
+                    };
+                    self.remove(&nodes, &keys);
+                }
+            }
+        }
+    }
+
+    fn remove(&mut self, nodes: &str, keys: &BTreeSet<String>) {
+        // Without this label, the GPUs would keep their partitions.
+        let word = |key: &String| match key.as_str() {
+            MIG_LABEL => format!("--overwrite {MIG_LABEL}=all-disabled"),
+            _ => shell_word(&format!("{key}-")).to_string(),
+        };
+
+        let words = Vec::from_iter(keys.iter().map(word));
+        let command = format!("kubectl label nodes {nodes} {}", words.join(" "));
+        if !keys.is_empty() && !self.removals.contains(&command) {
+            self.removals.push(command);
+        }
+    }
+}
+
+/// The keys of the labels that the old bundle sets, by host.
+fn old_labels(old: &Side, file: &str) -> BTreeMap<String, BTreeSet<String>> {
+    let mut out = BTreeMap::new();
+    for object in old.objects(file) {
+        let metadata = &object.value["metadata"];
+        let keys = metadata["labels"].as_object().into_iter().flat_map(|all| all.keys().cloned());
+        out.insert(metadata["name"].as_str().unwrap_or_default().to_owned(), keys.collect());
+    }
+    out
+}
