@@ -8,6 +8,7 @@ use super::operators::{self, Wave};
 use super::{Addons, Context, Release, pods, validate};
 use crate::language::design::Addon;
 use crate::plan::nodes::ChartValue;
+use crate::plan::nodes::runtime::provided_class;
 use crate::plan::nodes::selector;
 use crate::plan::objects::{kinds::tolerations, merge};
 use crate::support::base::{Diagnostic, Span};
@@ -60,6 +61,7 @@ impl Addons {
         self.diagnostics.extend(contradictions(&generated, release));
         self.diagnostics.extend(cluster_policy_value(release));
         self.diagnostics.extend(dotted_keys(addon, release));
+        self.diagnostics.extend(missing_runtime(c, addon, release));
         release.complete_values();
         Ok(())
     }
@@ -155,6 +157,26 @@ fn warning(at: Span, message: String) -> Diagnostic {
     Diagnostic::warning("AIC1411", message)
         .at(at, "set here")
         .help("test the change, then add `@allow(addon-override, \"reason\")` to the declaration")
+}
+
+/// Charts have no common value for the RuntimeClass, so the bundle cannot set a tenant's class.
+fn missing_runtime(c: &Context, addon: &Addon, release: &Release) -> Option<Diagnostic> {
+    addon.requests.iter().find(|pods| pods.gpus > 0)?;
+    let mut pools =
+        c.design.pools.with_ids().filter(|(id, _)| addon.pool.is_none_or(|own| own == *id));
+    let class = pools.find_map(|(_, pool)| provided_class(c.design, pool))?;
+    if release.values.to_string().to_lowercase().contains("runtimeclass") {
+        return None;
+    }
+
+    let message =
+        format!("the GPU pods of add-on `{}` need the RuntimeClass `{class}`", addon.name);
+    let warning = Diagnostic::warning("AIC1417", message);
+    Some(
+        warning
+            .at(addon.at.field("requests"), "requests GPUs")
+            .help("set the chart's value for `runtimeClassName` in `values`, or allow this code"),
+    )
 }
 
 fn pinned_images(addon: &Addon) -> Diagnostic {

@@ -2,6 +2,7 @@
 
 use super::resources::gpus;
 use super::sandbox;
+use crate::k8s::manifests::Pods;
 use crate::language::design::{
     Allocation, Capability, Defaults, Design, Distribution, Existing, GpuVendor, HostId, Pool,
     Runtime,
@@ -51,8 +52,19 @@ pub(crate) fn provided_class(design: &Design, pool: &Pool) -> Option<&'static st
         .then_some("nvidia")
 }
 
+/// The installed class that the pods of a manifest need for their GPUs, but do not name.
+pub(crate) fn lacked_class(design: &Design, pods: &Pods) -> Option<&'static str> {
+    if !is_tenant(design) || pods.spec()?.get("runtimeClassName").is_some() {
+        return None;
+    }
+
+    let mut requests = pods.requests();
+    requests.retain(|_, amount| *amount > 0);
+    requests.keys().find_map(|resource| provided_class_for(design, resource))
+}
+
 /// The installed class for a pod that requests this resource, wherever the pod runs.
-pub(crate) fn provided_class_for(design: &Design, resource: &str) -> Option<&'static str> {
+fn provided_class_for(design: &Design, resource: &str) -> Option<&'static str> {
     for pool in design.pools.iter().filter(|pool| pool.runtime == Runtime::Default) {
         let Some(class) = provided_class(design, pool) else { continue };
 

@@ -1,3 +1,4 @@
+mod placement;
 mod setup;
 
 use std::collections::BTreeSet;
@@ -44,6 +45,7 @@ fn check(cx: &Context, report: &mut Report) {
         report.extend(omitted(fabric.at.field("fewest_switches"), message, "remove the field"));
     }
     setup::check(cx, report);
+    placement::check(cx, report);
     check_classes(cx, report);
     check_rdma_names(cx, report);
     report.extend(cx.fabrics().filter_map(|(id, fabric)| check_placement_group(cx, id, fabric)));

@@ -1,11 +1,27 @@
 //! Inserts fields into the text of a YAML or JSON file, and leaves all other bytes unchanged.
 
-use serde_json::json;
+use std::sync::LazyLock;
+
+use regex::Regex;
+use serde_json::{Value, json};
 
 use crate::k8s::manifests::yaml::{self, Node};
+use crate::support::base::text::regex;
 
-/// A byte offset and the string to insert there.
-pub(super) type Insertion = (usize, String);
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Insertion {
+    /// The byte offset.
+    at: usize,
+    /// The length of a `null` or an alias that the new text replaces.
+    replaced: usize,
+    text: String,
+}
+
+impl Insertion {
+    fn new(at: usize, text: impl Into<String>) -> Self {
+        Self { at, replaced: 0, text: text.into() }
+    }
+}
 
 pub(super) fn with_insertions(text: &str, mut insertions: Vec<Insertion>) -> String {
     // A template that is shared through a YAML anchor must be edited only once.
@@ -13,31 +29,111 @@ pub(super) fn with_insertions(text: &str, mut insertions: Vec<Insertion>) -> Str
     insertions.dedup();
 
     let mut out = text.to_owned();
-    for (at, new) in insertions.into_iter().rev() {
-        out.insert_str(at, &new);
+    for Insertion { at, replaced, text } in insertions.into_iter().rev() {
+        out.replace_range(at..at + replaced, &text);
     }
     out
 }
 
-/// kubectl reads one JSON value after another, but Kustomize needs separators.
+/// Kustomize needs a `---` on a line of its own between two objects.
 pub(super) fn separators(text: &str) -> Vec<Insertion> {
-    yaml::json_starts(text)[1..].iter().map(|at| (*at, "\n---\n".into())).collect()
+    static FOLLOWED: LazyLock<Regex> = LazyLock::new(|| regex(r"(?m)^---[ \t]+[^ \t\r\n#]"));
+
+    let mut out = Vec::new();
+    for at in &yaml::json_starts(text)[1..] {
+        out.push(Insertion::new(*at, "\n---\n"));
+    }
+    for marker in FOLLOWED.find_iter(text) {
+        out.push(Insertion::new(marker.start() + "---".len(), "\n"));
+    }
+    out
 }
 
 /// Inserts an entry at the start of a mapping.
 pub(super) fn entry(text: &str, map: &Node, key: &str, value: &str) -> Insertion {
     let at = map.span.start as usize;
+
     // A JSON file stays valid JSON.
     if map.in_braces() && text.trim_start().starts_with('{') && text[at..].starts_with('"') {
         let json = match yaml::parse(map.span.file, value).0.first() {
             Some(parsed) if value.starts_with(['{', '[', '"']) => parsed.json(),
             _ => json!(value),
         };
-        return (at, format!("{}: {json}, ", json!(key)));
+        return Insertion::new(at, format!("{}: {json}, ", json!(key)));
     }
+
     if map.in_braces() {
-        return (at, format!("{key}: {value}, "));
+        return Insertion::new(at, format!("{key}: {value}, "));
     }
+    Insertion::new(at, format!("{key}: {value}{}", next_line(text, at)))
+}
+
+/// Gives a key of a mapping the entries or elements of `value`, beside those that it has.
+pub(super) fn merged(text: &str, map: &Node, key: &str, value: &str) -> Option<Insertion> {
+    let Some((name, old)) = map.pairs().iter().find(|(name, _)| name.text() == Some(key)) else {
+        return Some(entry(text, map, key, value));
+    };
+
+    let new = missing_from(old, yaml::parse(map.span.file, value).0.first()?.json());
+    let items = items_of(&new);
+    if items.is_empty() {
+        return None;
+    }
+
+    let after_key = name.span.end as usize;
+    let after_colon = after_key + text[after_key..].find(':')? + 1;
+    let at = value_start(text, after_colon);
+    let word = text[at..].split([' ', '\t', '\r', '\n', ',', '}', ']']).next()?;
+
+    // The other users of an alias keep their value.
+    if word.starts_with('*') || ["~", "null", "Null", "NULL"].contains(&word) {
+        let all = [items, items_of(&old.json())].concat().join(", ");
+        let text = if new.is_array() { format!("[{all}]") } else { format!("{{{all}}}") };
+        return Some(Insertion { at, replaced: word.len(), text });
+    }
+    if old.is_null() {
+        return Some(Insertion::new(after_colon, format!(" {new}")));
+    }
+
+    if word.starts_with(['{', '[']) {
+        let comma = if old.pairs().is_empty() && old.elements().is_empty() { "" } else { ", " };
+        return Some(Insertion::new(at + 1, items.join(", ") + comma));
+    }
+
+    let dash = if new.is_array() { "- " } else { "" };
+    let lines = items.iter().map(|item| format!("{dash}{item}{}", next_line(text, at)));
+    Some(Insertion::new(at, String::from_iter(lines)))
+}
+
+fn missing_from(old: &Node, mut new: Value) -> Value {
+    match &mut new {
+        Value::Object(entries) => entries.retain(|key, _| old.get(key).is_none()),
+        Value::Array(all) => all.retain(|own| old.elements().iter().all(|old| old.json() != *own)),
+        _ => {}
+    }
+    new
+}
+
+/// The entries or elements of a collection, in the notation that JSON and YAML share.
+fn items_of(value: &Value) -> Vec<String> {
+    match value {
+        Value::Object(all) => {
+            all.iter().map(|(key, own)| format!("{}: {own}", json!(key))).collect()
+        }
+        Value::Array(all) => all.iter().map(Value::to_string).collect(),
+        _ => Vec::new(),
+    }
+}
+
+/// Skips the spaces, comments, anchors and tags before a value.
+fn value_start(text: &str, from: usize) -> usize {
+    static PREFIX: LazyLock<Regex> = LazyLock::new(|| regex(r"^(?:\s+|#.*|[&!]\S*)*"));
+
+    from + PREFIX.find(&text[from..]).map_or(0, |prefix| prefix.end())
+}
+
+/// A line break, and the indentation that leads back to the column of `at`.
+fn next_line(text: &str, at: usize) -> String {
     let column = at - text[..at].rfind('\n').map_or(0, |line| line + 1);
-    (at, format!("{key}: {value}\n{}", " ".repeat(column)))
+    format!("\n{}", " ".repeat(column))
 }

@@ -1,28 +1,32 @@
 //! Copies user manifests into the bundle and inserts only the pool placement and the queue labels.
 //! Other missing settings go in separate Kustomize patches.
 
+use std::sync::Arc;
+
 use serde_json::{Value, json};
 
 use super::super::super::kinds::{KustomizePatch, PatchTarget};
 use super::super::super::{Artifacts, FolderSettings, object::Document};
 use super::super::rdma::{attached_ports, attachments};
 use super::super::{Input, scheduling};
-use super::insertions::{Insertion, entry, separators, with_insertions};
+use super::insertions::{Insertion, entry, merged, separators, with_insertions};
 use crate::generate::Compilation;
 use crate::k8s::manifests::kustomize::KUSTOMIZATIONS;
 use crate::k8s::manifests::pods::Amounts;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Manifest, Object, Pods, kinds};
-use crate::language::design::{Defaults, Pool, PoolId, Scheduler, Workload, WorkloadKind};
-use crate::plan::nodes::admission::is_placed;
+use crate::language::design::{Defaults, Design, Pool, PoolId, Scheduler, Workload, WorkloadKind};
+use crate::plan::nodes::admission::gets_placement;
 use crate::plan::nodes::queues::quotas::default_priority;
 use crate::plan::nodes::queues::requests::priority;
-use crate::plan::nodes::runtime::{provided_class, provided_class_for};
+use crate::plan::nodes::runtime::{lacked_class, provided_class};
 use crate::plan::nodes::{
     NodeTaint, PodShape, Resources, gpu_resource, pool_label, resources, runtime,
 };
 use crate::support::base::bundle_path::has_manifest_extension;
 use crate::support::base::{Diagnostic, Span};
+
+const CLASS: &str = "runtimeClassName";
 
 /// Writes a workload's manifest and its patches.
 pub(super) fn lower(input: &Input, manifest: &Manifest, artifacts: &mut Artifacts) {
@@ -141,23 +145,32 @@ fn object_insertions(
     let has_choice = workload.queue.is_some_and(|queue| d.queues[queue].pools.len() > 1);
     for pods in &object.pods {
         let Some(spec) = pods.spec() else { continue };
-        match d.pool_of(workload).filter(|_| is_placed(pods) && !chooses_hosts(spec)) {
+        match d.pool_of(workload).filter(|_| gets_placement(d, pods)) {
             Some(pool) => out.extend(placement(input, text, spec, pool, has_choice)),
-            None => out.extend(gpu_runtime(input, text, pods)),
+            None => out.extend(gpu_runtime(input, text, object, pods)),
         }
     }
     out
 }
 
-/// A tenant's GPU pod needs the installed RuntimeClass even if it chooses its nodes itself.
-fn gpu_runtime(input: &Input, text: &str, pods: &Pods) -> Option<Insertion> {
-    pods.pointer.as_ref()?;
-    let spec = pods.spec().filter(|spec| spec.get("runtimeClassName").is_none())?;
+/// A tenant's GPU pod needs the installed RuntimeClass even if it has no pool.
+fn gpu_runtime(input: &Input, text: &str, object: &Object, pods: &Pods) -> Option<Insertion> {
+    let design = input.design();
+    let spec = pods.spec().filter(|spec| pods.pointer.is_some() && spec.get(CLASS).is_none())?;
+    if let Some(class) = lacked_class(design, pods) {
+        return Some(entry(text, spec, CLASS, class));
+    }
 
-    let mut requests = pods.requests();
-    requests.retain(|_, amount| *amount > 0);
-    let class = requests.keys().find_map(|name| provided_class_for(input.design(), name))?;
-    Some(entry(text, spec, "runtimeClassName", class))
+    // With `<<`, a pod without GPUs would inherit the class that another pod gets.
+    let mut others = object.pods.iter().filter(|other| lacked_class(design, other).is_some());
+    let inherits = others.any(|other| other.spec().is_some_and(|own| has_merged(spec, own)));
+    inherits.then(|| entry(text, spec, CLASS, "null"))
+}
+
+/// Whether a mapping has entries of an earlier one, which only a merge key can cause.
+fn has_merged(map: &Node, earlier: &Node) -> bool {
+    let is_shared = |key| earlier.pairs().iter().any(|(other, _)| Arc::ptr_eq(key, other));
+    earlier.span.start < map.span.start && map.pairs().iter().any(|(key, _)| is_shared(key))
 }
 
 /// Adds the labels whose keys the object does not have.
@@ -179,43 +192,43 @@ fn placement(
     id: PoolId,
     has_choice: bool,
 ) -> Vec<Insertion> {
-    match runtime::class(input.design(), &input.design().pools[id]) {
-        Some((class, _)) => {
-            // Kueue does not read the RuntimeClass when it chooses among a queue's pools.
-            let selector =
-                selector_insertions(input, text, spec, id).into_iter().take(has_choice.into());
-            selector.chain([entry(text, spec, "runtimeClassName", &class)]).collect()
-        }
-        None => selector_insertions(input, text, spec, id),
-    }
-}
+    let (design, mut out) = (input.design(), Vec::new());
+    let pool = &design.pools[id];
+    let stated_class = spec.get(CLASS).map(|class| class.as_str());
 
-fn selector_insertions(input: &Input, text: &str, spec: &Node, id: PoolId) -> Vec<Insertion> {
-    let pool = &input.design().pools[id];
-    let selector = match pool.selector.is_empty() {
-        true => format!("{{{}: {}}}", pool_label(input.design(), pool), pool.name),
-        false => serde_json::json!(pool.selector).to_string(),
-    };
-    let mut out = vec![entry(text, spec, "nodeSelector", &selector)];
-    let class = provided_class(input.design(), pool);
-    out.extend(class.map(|class| entry(text, spec, "runtimeClassName", class)));
+    // The pool's own class adds the selector and the tolerations.
+    let own_class = runtime::class(design, pool).map(|(name, _)| name);
+    let own_class = own_class.filter(|own| stated_class.is_none_or(|stated| stated == own));
+
+    // Kueue does not read the RuntimeClass when it chooses among a queue's pools.
+    if own_class.is_none() || has_choice {
+        out.extend(merged(text, spec, "nodeSelector", &selector(design, pool)));
+    }
+
+    let class = own_class.as_deref().or(provided_class(design, pool));
+    if let Some(class) = class.filter(|_| stated_class.is_none()) {
+        out.push(entry(text, spec, CLASS, class));
+    }
 
     let taints = input.taints(id);
-    if !taints.is_empty() && spec.get("tolerations").is_none() {
-        out.push(entry(text, spec, "tolerations", &tolerations(taints)));
+    let keeps_own =
+        spec.get("tolerations").is_some() && !design.lock.has(Defaults::MERGED_PLACEMENT);
+    if own_class.is_none() && !taints.is_empty() && !keeps_own {
+        out.extend(merged(text, spec, "tolerations", &tolerations(taints)));
     }
     out
+}
+
+fn selector(design: &Design, pool: &Pool) -> String {
+    if pool.selector.is_empty() {
+        return format!("{{{}: {}}}", pool_label(design, pool), pool.name);
+    }
+    json!(pool.selector).to_string()
 }
 
 fn tolerations(taints: &[NodeTaint]) -> String {
     let all: Vec<String> = taints.iter().map(toleration).collect();
     format!("[{}]", all.join(", "))
-}
-
-fn chooses_hosts(spec: &Node) -> bool {
-    ["runtimeClassName", "nodeSelector", "affinity", "nodeName"]
-        .iter()
-        .any(|key| spec.get(key).is_some())
 }
 
 fn toleration(taint: &NodeTaint) -> String {

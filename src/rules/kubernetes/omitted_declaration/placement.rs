@@ -1,0 +1,80 @@
+//! Pods and nodes to which the bundle cannot give the settings of their pool.
+
+use super::omitted;
+use crate::language::design::{Defaults, Pool};
+use crate::plan::nodes::admission::{gets_placement, is_placed, refusal};
+use crate::plan::nodes::runtime::lacked_class;
+use crate::rules::Context;
+use crate::rules::manifest_query::ManifestPods;
+use crate::support::base::{Diagnostic, Report};
+
+pub(super) fn check(cx: &Context, report: &mut Report) {
+    for manifest in cx.manifests {
+        for object in &manifest.objects {
+            // The bundle inserts the class into every pod template.
+            let mut derived = object.pods.iter().filter(|pods| pods.pointer.is_none());
+            let Some(class) = derived.find_map(|pods| lacked_class(cx.design, pods)) else {
+                continue;
+            };
+            report.extend(omitted(
+                object.root.span,
+                format!(
+                    "the bundle cannot give the GPU pods of {object} the RuntimeClass `{class}`"
+                ),
+                "set `runtimeClassName` where the operator reads it, or allow this code",
+            ));
+        }
+    }
+
+    report.extend(cx.manifest_pods().filter_map(|group| ignored_pool(cx, &group)));
+    report.extend(cx.pools().filter_map(|(_, pool)| overlapping_selector(cx, pool)));
+}
+
+fn ignored_pool(cx: &Context, group: &ManifestPods) -> Option<Diagnostic> {
+    let design = cx.design;
+    let (at, id) = group.workload.at.set("pool").zip(group.workload.pool)?;
+    let spec = group.pods.spec().filter(|spec| spec.get("nodeName").is_none())?;
+
+    // Kueue adds the placement of a queued pod.
+    if !is_placed(group.pods)
+        || gets_placement(design, group.pods)
+        || group.workload.queue.is_some()
+    {
+        return None;
+    }
+
+    let accepts = |pool: &Pool| {
+        pool.hosts.iter().any(|host| refusal(design, cx.nodes, spec, *host, false).is_none())
+    };
+    if design.pools.with_ids().all(|(other, pool)| accepts(pool) == (other == id)) {
+        return None;
+    }
+    omitted(
+        at,
+        format!("`pool` does not apply to {}, whose pods choose their nodes", group.object),
+        "add the pool's node selector and tolerations to the pods, or use `defaults 6`",
+    )
+}
+
+fn overlapping_selector(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
+    let design = cx.design;
+    let host = *pool.hosts.iter().find(|host| design.is_unnamed(pool, **host))?;
+    if pool.nodes.is_some() || !design.lock.has(Defaults::LABELS_BY_SELECTOR) {
+        return None;
+    }
+
+    // The bundle sets its own labels only if it uses them, which the plan does not know.
+    let is_needed = |key: &&String| {
+        !pool.selector.contains_key(*key) && !key.contains(&design.cluster.label_domain)
+    };
+    let label = cx.nodes.labels[host].keys().find(is_needed)?;
+    let other = cx.nodes.also_selected(design, pool)?;
+
+    let message = format!(
+        "the bundle cannot set `{label}` on the nodes of pool `{}`, because its selector also \
+        matches pool `{}`",
+        pool.name, other.name
+    );
+    let help = "use a selector that matches only this pool, or set the `hostname` of each host";
+    omitted(pool.at.field("selector"), message, help)
+}
