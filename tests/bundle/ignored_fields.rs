@@ -10,7 +10,7 @@ use aic::syntax::ast::{Item, ItemKind};
 
 use super::combinations::generator::{self, Dice};
 use crate::common::{
-    EXAMPLES, StringMap, build_bundle, example, is_nightly, project, site, with_file,
+    EXAMPLES, StringMap, build_bundle, checked, example, is_nightly, project, site, with_file,
 };
 use crate::review::field_sweep::candidates;
 
@@ -67,14 +67,10 @@ struct Output {
     bundle: StringMap,
 }
 
-fn compile(files: &StringMap) -> aic::Compilation {
-    aic::compile(files, "cluster.aic", Default::default())
-}
-
 impl Output {
     /// `None` if the language, or a rule about the form of text, refuses the design.
     fn of(files: &StringMap) -> Option<Self> {
-        let c = compile(files);
+        let c = checked(files);
         let mut diagnostics = String::new();
         for found in &c.diagnostics {
             match aic::rules::find(found.code) {
@@ -148,6 +144,7 @@ fn other_values(field: &Field, current: &str) -> Vec<String> {
     if current.starts_with(|c: char| c.is_ascii_digit()) {
         let unit = current.trim_start_matches(|c: char| c.is_ascii_digit() || "._".contains(c));
         values.extend(["0.001", "1", "100000"].map(|number| format!("{number}{unit}")));
+        values.extend((unit.is_empty() && current != "0").then(|| format!("{current}000")));
     }
     if let Some(text) = current.strip_suffix('"') {
         values.push(format!("{text}x\""));
@@ -177,7 +174,7 @@ fn judge(files: &StringMap, before: &Output, setting: &Setting) -> Verdict {
     for value in other_values(setting.field, current) {
         match effect(replaced(&setting.value, &value), &value) {
             Some(true) => return Verdict::Effective,
-            Some(false) if !compile(&replaced(&setting.value, "[][0]")).has_errors() => {
+            Some(false) if !checked(&replaced(&setting.value, "[][0]")).has_errors() => {
                 return Verdict::NotEvaluated;
             }
             Some(false) => verdict = Verdict::Ignored,
@@ -187,13 +184,16 @@ fn judge(files: &StringMap, before: &Output, setting: &Setting) -> Verdict {
     verdict
 }
 
-/// The reason why a class of fields may have no effect in a design.
-fn exemption(path: &str) -> Option<&'static str> {
-    let mut rows = include_str!("../data/fields-without-effect.txt")
-        .lines()
-        .filter_map(|line| line.split_once(" | "));
-    rows.find(|(patterns, _)| patterns.split(' ').any(|own| aic::base::names::matches(own, path)))
-        .map(|(_, reason)| reason)
+/// Whether a field may have no effect in a design.
+fn is_exempt(design: &str, path: &str) -> bool {
+    let rows = include_str!("../data/fields-without-effect.txt").lines();
+    let mut patterns =
+        rows.filter_map(|line| line.split_once(" | ")).flat_map(|row| row.0.split(' '));
+
+    patterns.any(|pattern| match pattern.split_once('/') {
+        Some((only, field)) => only == design && field == path,
+        None => aic::base::names::matches(pattern, path),
+    })
 }
 
 fn sweep(mut designs: Vec<(String, StringMap)>) {
@@ -220,7 +220,7 @@ fn sweep(mut designs: Vec<(String, StringMap)>) {
 
         for setting in settings {
             let verdict = judge(&files, &before, &setting);
-            if verdict == Verdict::Ignored && exemption(&setting.path).is_none() {
+            if verdict == Verdict::Ignored && !is_exempt(&name, &setting.path) {
                 ignored.push(format!("{name}: {} = {}", setting.path, &text[setting.value]));
                 println!("{}", ignored.last().unwrap());
             }
