@@ -1,4 +1,4 @@
-//! The pods of a manifest get the RuntimeClass, node selector and tolerations that their pool needs.
+//! The pods of a manifest get the RuntimeClass, node selector and tolerations of their pool.
 
 use serde_json::{Value, json};
 
@@ -104,12 +104,14 @@ fn the_pool_joins_the_pods_own_selector_and_tolerations_in_every_spelling() {
             vec![spot.clone()],
         ),
         (
-            "nodeSelector: # CPU\n        kubernetes.io/arch: amd64\n      tolerations:\n      - key: spot",
+            "nodeSelector: # CPU\n        kubernetes.io/arch: amd64
+      tolerations:\n      - key: spot",
             arch.clone(),
             vec![spot.clone()],
         ),
         (
-            "nodeSelector: &arch\n        kubernetes.io/arch: amd64\n      tolerations:\n        # Why\n        - key: spot",
+            "nodeSelector: &arch\n        kubernetes.io/arch: amd64
+      tolerations:\n        # Why\n        - key: spot",
             arch,
             vec![spot],
         ),
@@ -173,7 +175,8 @@ spec:
       template:
         spec: &pod
           hostname: own
-          containers: [{name: pytorch, image: example.com/app:1, resources: {limits: {nvidia.com/gpu: 1}}}]
+          containers:
+          - {name: pytorch, image: example.com/app:1, resources: {limits: {nvidia.com/gpu: 1}}}
     Master:
       template:
         spec:
@@ -216,8 +219,9 @@ spec:
 
     let with_chart = |values: &str| {
         let chart = format!(
-            "addon llm {{ chart = \"llm\", repository = \"https://charts.example.com\", version = \"1.0.0\"
-              requests {{ cpu = 1, memory = 1GiB, gpus = 1 }}\n{values} }}\nworkload own"
+            "addon llm {{ chart = \"llm\", repository = \"https://charts.example.com\"
+              version = \"1.0.0\", requests {{ cpu = 1, memory = 1GiB, gpus = 1 }}
+              {values} }}\nworkload own"
         );
         messages(&tenant(&[("workload own", &chart)], &manifest("Deployment", "", 1)))
     };

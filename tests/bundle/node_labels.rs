@@ -12,7 +12,9 @@ cluster rented { kubernetes = "1.36", existing = [kubernetes], observability { e
 host gpu[2] : workstation { gpu = t4, gpus = 1 }
 host cpu[1] : server_1u
 pool services { hosts = cpu, selector = { group = "cpu" } }
-pool gpus { hosts = gpu, selector = { group = "gpu" }, gpu { sharing : time_slicing { replicas = 4 } } }
+pool gpus {
+  hosts = gpu, selector = { group = "gpu" }, gpu { sharing : time_slicing { replicas = 4 } }
+}
 "#;
 const APPLY: &str = "kubernetes/nodes/apply.sh";
 

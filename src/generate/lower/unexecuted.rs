@@ -35,7 +35,8 @@ const FEATURES: &[Feature] = &[
     },
     Feature {
         name: "OpenShift",
-        not_executed: "The installer, adding a worker, the catalog's operators and pods with `anyuid`",
+        not_executed: "The installer, adding a worker, the catalog's operators and pods with \
+            `anyuid`",
         is_used: |d, _| d.cluster.distribution == Openshift,
     },
     Feature {

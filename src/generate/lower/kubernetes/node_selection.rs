@@ -1,5 +1,5 @@
-//! Finds the nodes of an existing cluster by their pool's `selector`, if the design has no names for
-//! them.
+//! Finds the nodes of an existing cluster by their pool's `selector`, if the design has no names
+//! for them.
 
 use serde_json::Value;
 

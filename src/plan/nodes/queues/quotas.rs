@@ -451,7 +451,7 @@ impl Division<'_> {
         self.design.queues.with_ids().filter(|(_, queue)| has_undivided_quota(queue))
     }
 
-    /// The GPUs that the largest gang and all workloads need in each pool, beyond the queue's share.
+    /// The GPUs that the largest gang and all workloads need in each pool, beyond the share.
     fn unmet_demand(&self, id: QueueId, shares: &[Share]) -> [Vec<i128>; 2] {
         let (mut largest, mut sum) = (Vec::new(), Vec::new());
         for share in shares {
