@@ -32,6 +32,8 @@ def install() -> None:
     aic("build")
 
     lab.reset()
+    # The bundle's README requires the namespace of the existing Prometheus.
+    api.apply(api.new("v1", "Namespace", "monitoring"))
     for host in planned_nodes():
         register(host, {"example.com/old": "true", "example.com/new": "true"})
     install_queues()
