@@ -228,3 +228,20 @@ spec:
     assert!(with_chart("").contains("add-on `llm` need the RuntimeClass `nvidia`"));
     assert!(!with_chart("values { runtimeClassName = \"nvidia\" }").contains("AIC1417"));
 }
+
+#[test]
+fn an_empty_field_counts_as_omitted() {
+    let queued = [("= kube", "= kueue"), ("pool = gpus }", "queue = team }\nqueue team {}")];
+    let other = "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: other}}\n";
+
+    for (null, labels) in [("", ""), (" null", " {}"), (" ~ # None", " null")] {
+        let metadata = format!("metadata:\n  labels:{labels}\n  namespace:{null}\n  name: own");
+        let text = manifest("Deployment", &format!("runtimeClassName:{null}"), 1)
+            .replace("metadata: {name: own}", &metadata);
+
+        let object = documents(&built(&tenant(&queued, &(text + other))), COPY).remove(0);
+        assert_eq!(object["metadata"]["labels"], json!({ "kueue.x-k8s.io/queue-name": "team" }));
+        assert_eq!(object["metadata"]["namespace"], "team");
+        assert_eq!(object["spec"]["template"]["spec"]["runtimeClassName"], "nvidia");
+    }
+}

@@ -3,6 +3,7 @@
 use super::resources::gpus;
 use super::sandbox;
 use crate::k8s::manifests::Pods;
+use crate::k8s::manifests::yaml::Node;
 use crate::language::design::{
     Allocation, Capability, Defaults, Design, Distribution, Existing, GpuVendor, HostId, Pool,
     Runtime,
@@ -52,9 +53,14 @@ pub(crate) fn provided_class(design: &Design, pool: &Pool) -> Option<&'static st
         .then_some("nvidia")
 }
 
+/// The class that the pod spec of a manifest names.
+pub(crate) fn stated_class(spec: &Node) -> Option<&str> {
+    spec.get("runtimeClassName").filter(|class| !class.is_null())?.text()
+}
+
 /// The installed class that the pods of a manifest need for their GPUs, but do not name.
 pub(crate) fn lacked_class(design: &Design, pods: &Pods) -> Option<&'static str> {
-    if !is_tenant(design) || pods.spec()?.get("runtimeClassName").is_some() {
+    if !is_tenant(design) || stated_class(pods.spec()?).is_some() {
         return None;
     }
 

@@ -68,41 +68,77 @@ pub(super) fn entry(text: &str, map: &Node, key: &str, value: &str) -> Insertion
     Insertion::new(at, format!("{key}: {value}{}", next_line(text, at)))
 }
 
+/// Gives a key of a mapping this string, unless it has a value other than null.
+pub(super) fn default(text: &str, map: &Node, key: &str, value: &str) -> Option<Insertion> {
+    let Some(place) = Place::of(text, map, key) else { return Some(entry(text, map, key, value)) };
+    let quoted = if value.starts_with('"') { value.to_owned() } else { json!(value).to_string() };
+    map.get(key)?.is_null().then(|| place.replace(quoted))
+}
+
 /// Gives a key of a mapping the entries or elements of `value`, beside those that it has.
 pub(super) fn merged(text: &str, map: &Node, key: &str, value: &str) -> Option<Insertion> {
-    let Some((name, old)) = map.pairs().iter().find(|(name, _)| name.text() == Some(key)) else {
-        return Some(entry(text, map, key, value));
-    };
+    let Some(place) = Place::of(text, map, key) else { return Some(entry(text, map, key, value)) };
 
+    let old = map.get(key)?;
     let new = missing_from(old, yaml::parse(map.span.file, value).0.first()?.json());
     let items = items_of(&new);
     if items.is_empty() {
         return None;
     }
 
-    let after_key = name.span.end as usize;
-    let after_colon = after_key + text[after_key..].find(':')? + 1;
-    let at = value_start(text, after_colon);
-    let word = text[at..].split([' ', '\t', '\r', '\n', ',', '}', ']']).next()?;
-
     // The other users of an alias keep their value.
-    if word.starts_with('*') || ["~", "null", "Null", "NULL"].contains(&word) {
+    if place.is_alias() || old.is_null() {
         let all = [items, items_of(&old.json())].concat().join(", ");
-        let text = if new.is_array() { format!("[{all}]") } else { format!("{{{all}}}") };
-        return Some(Insertion { at, replaced: word.len(), text });
-    }
-    if old.is_null() {
-        return Some(Insertion::new(after_colon, format!(" {new}")));
+        return Some(place.replace(if new.is_array() {
+            format!("[{all}]")
+        } else {
+            format!("{{{all}}}")
+        }));
     }
 
-    if word.starts_with(['{', '[']) {
+    if place.word.starts_with(['{', '[']) {
         let comma = if old.pairs().is_empty() && old.elements().is_empty() { "" } else { ", " };
-        return Some(Insertion::new(at + 1, items.join(", ") + comma));
+        return Some(Insertion::new(place.start + 1, items.join(", ") + comma));
     }
 
     let dash = if new.is_array() { "- " } else { "" };
-    let lines = items.iter().map(|item| format!("{dash}{item}{}", next_line(text, at)));
-    Some(Insertion::new(at, String::from_iter(lines)))
+    let lines = items.iter().map(|item| format!("{dash}{item}{}", next_line(text, place.start)));
+    Some(Insertion::new(place.start, String::from_iter(lines)))
+}
+
+/// Where the value of a key is written.
+struct Place<'a> {
+    after_colon: usize,
+    /// The offset of the next word. It belongs to the next key if the value is omitted.
+    start: usize,
+    word: &'a str,
+}
+
+impl<'a> Place<'a> {
+    fn of(text: &'a str, map: &Node, key: &str) -> Option<Self> {
+        // Spaces, comments, anchors and tags can precede a value.
+        static PREFIX: LazyLock<Regex> = LazyLock::new(|| regex(r"^(?:\s+|#.*|[&!]\S*)*"));
+
+        let (name, _) = map.pairs().iter().find(|(name, _)| name.text() == Some(key))?;
+        let after_key = name.span.end as usize;
+        let after_colon = after_key + text[after_key..].find(':')? + 1;
+
+        let start = after_colon + PREFIX.find(&text[after_colon..])?.end();
+        let word = text[start..].split([' ', '\t', '\r', '\n', ',', '}', ']']).next()?;
+        Some(Self { after_colon, start, word })
+    }
+
+    fn is_alias(&self) -> bool {
+        self.word.starts_with('*')
+    }
+
+    /// Replaces an alias, or a null that is written or omitted.
+    fn replace(&self, text: String) -> Insertion {
+        if self.is_alias() || ["~", "null", "Null", "NULL"].contains(&self.word) {
+            return Insertion { at: self.start, replaced: self.word.len(), text };
+        }
+        Insertion::new(self.after_colon, format!(" {text}"))
+    }
 }
 
 fn missing_from(old: &Node, mut new: Value) -> Value {
@@ -123,13 +159,6 @@ fn items_of(value: &Value) -> Vec<String> {
         Value::Array(all) => all.iter().map(Value::to_string).collect(),
         _ => Vec::new(),
     }
-}
-
-/// Skips the spaces, comments, anchors and tags before a value.
-fn value_start(text: &str, from: usize) -> usize {
-    static PREFIX: LazyLock<Regex> = LazyLock::new(|| regex(r"^(?:\s+|#.*|[&!]\S*)*"));
-
-    from + PREFIX.find(&text[from..]).map_or(0, |prefix| prefix.end())
 }
 
 /// A line break, and the indentation that leads back to the column of `at`.

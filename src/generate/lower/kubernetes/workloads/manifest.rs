@@ -9,7 +9,7 @@ use super::super::super::kinds::{KustomizePatch, PatchTarget};
 use super::super::super::{Artifacts, FolderSettings, object::Document};
 use super::super::rdma::{attached_ports, attachments};
 use super::super::{Input, scheduling};
-use super::insertions::{Insertion, entry, merged, separators, with_insertions};
+use super::insertions::{Insertion, default, entry, merged, separators, with_insertions};
 use crate::generate::Compilation;
 use crate::k8s::manifests::kustomize::KUSTOMIZATIONS;
 use crate::k8s::manifests::pods::Amounts;
@@ -19,7 +19,7 @@ use crate::language::design::{Defaults, Design, Pool, PoolId, Scheduler, Workloa
 use crate::plan::nodes::admission::gets_placement;
 use crate::plan::nodes::queues::quotas::default_priority;
 use crate::plan::nodes::queues::requests::priority;
-use crate::plan::nodes::runtime::{lacked_class, provided_class};
+use crate::plan::nodes::runtime::{lacked_class, provided_class, stated_class};
 use crate::plan::nodes::{
     NodeTaint, PodShape, Resources, gpu_resource, pool_label, resources, runtime,
 };
@@ -60,9 +60,9 @@ fn writes_namespaces(input: &Input, workload: &Workload, manifest: &Manifest) ->
 }
 
 fn add_namespace(text: &str, object: &Object) -> Option<Insertion> {
-    let metadata = object.root.get("metadata").filter(|own| own.get("namespace").is_none())?;
     let is_namespaced = !kinds::is_cluster_wide(&object.api_version, &object.kind);
-    is_namespaced.then(|| entry(text, metadata, "namespace", &format!("{:?}", object.home)))
+    let metadata = object.root.get("metadata").filter(|_| is_namespaced)?;
+    default(text, metadata, "namespace", &format!("{:?}", object.home))
 }
 
 /// Writes patches for missing settings if the workload sets `complete = true`.
@@ -156,15 +156,15 @@ fn object_insertions(
 /// A tenant's GPU pod needs the installed RuntimeClass even if it has no pool.
 fn gpu_runtime(input: &Input, text: &str, object: &Object, pods: &Pods) -> Option<Insertion> {
     let design = input.design();
-    let spec = pods.spec().filter(|spec| pods.pointer.is_some() && spec.get(CLASS).is_none())?;
+    let spec = pods.spec().filter(|_| pods.pointer.is_some())?;
     if let Some(class) = lacked_class(design, pods) {
-        return Some(entry(text, spec, CLASS, class));
+        return default(text, spec, CLASS, class);
     }
 
     // With `<<`, a pod without GPUs would inherit the class that another pod gets.
     let mut others = object.pods.iter().filter(|other| lacked_class(design, other).is_some());
     let inherits = others.any(|other| other.spec().is_some_and(|own| has_merged(spec, own)));
-    inherits.then(|| entry(text, spec, CLASS, "null"))
+    (inherits && spec.get(CLASS).is_none()).then(|| entry(text, spec, CLASS, "null"))
 }
 
 /// Whether a mapping has entries of an earlier one, which only a merge key can cause.
@@ -176,9 +176,10 @@ fn has_merged(map: &Node, earlier: &Node) -> bool {
 /// Adds the labels whose keys the object does not have.
 fn add_labels(text: &str, root: &Node, labels: &[(&str, String)]) -> Vec<Insertion> {
     let Some(metadata) = root.get("metadata") else { return Vec::new() };
-    let Some(existing) = metadata.get("labels") else {
+    let Some(existing) = metadata.get("labels").filter(|own| !own.pairs().is_empty()) else {
         let entries = Vec::from_iter(labels.iter().map(|(key, value)| format!("{key}: {value}")));
-        return vec![entry(text, metadata, "labels", &format!("{{{}}}", entries.join(", ")))];
+        let all = format!("{{{}}}", entries.join(", "));
+        return Vec::from_iter(merged(text, metadata, "labels", &all));
     };
     let missing = labels.iter().filter(|(key, _)| existing.get(key).is_none());
     missing.map(|(key, value)| entry(text, existing, key, value)).collect()
@@ -194,11 +195,11 @@ fn placement(
 ) -> Vec<Insertion> {
     let (design, mut out) = (input.design(), Vec::new());
     let pool = &design.pools[id];
-    let stated_class = spec.get(CLASS).map(|class| class.as_str());
+    let stated = stated_class(spec);
 
     // The pool's own class adds the selector and the tolerations.
     let own_class = runtime::class(design, pool).map(|(name, _)| name);
-    let own_class = own_class.filter(|own| stated_class.is_none_or(|stated| stated == own));
+    let own_class = own_class.filter(|own| stated.is_none_or(|stated| stated == own));
 
     // Kueue does not read the RuntimeClass when it chooses among a queue's pools.
     if own_class.is_none() || has_choice {
@@ -206,9 +207,7 @@ fn placement(
     }
 
     let class = own_class.as_deref().or(provided_class(design, pool));
-    if let Some(class) = class.filter(|_| stated_class.is_none()) {
-        out.push(entry(text, spec, CLASS, class));
-    }
+    out.extend(class.and_then(|class| default(text, spec, CLASS, class)));
 
     let taints = input.taints(id);
     let keeps_own =
