@@ -125,6 +125,9 @@ pub struct Pool {
     pub hosts: usize,
     pub gpus: usize,
     pub(super) gpu: Option<String>,
+    /// Empty in plans before 0.7.0.
+    #[serde(default)]
+    pub(super) selector: BTreeMap<String, String>,
 }
 
 #[derive(Debug, Deserialize)]

@@ -120,3 +120,58 @@ fn the_mig_manager_runs_until_the_last_partitions_are_gone() {
     let (before, after) = commands.split_once("mig.config=all-disabled").unwrap();
     assert!(!before.contains("kubernetes/gpu") && after.contains("kubernetes/gpu"), "{commands}");
 }
+
+#[test]
+fn growth_labels_no_node_before_its_drain() {
+    for edits in [&[][..], &[NAMED]] {
+        let old = with_edits(&with_mig(""), edits);
+        let new = with_edits(&with_edits(&with_mig("\"7g.80gb\""), edits), &[("gpu[2]", "gpu[3]")]);
+
+        let commands = commands(&compared(&old, &new));
+        let (before, _) = commands.split_once(APPLY).unwrap();
+        assert!(before.contains("operate.sh drain"), "{commands}");
+    }
+}
+
+#[test]
+fn the_nodes_that_a_mig_pool_gains_or_loses_are_drained() {
+    let old = with_mig("\"7g.80gb\"");
+    let commands = commands(&compared(&old, &with_edits(&old, &[("\"gpu\" }", "\"new\" }")])));
+
+    for selector in ["group=gpu,group!=new", "group=new,group!=gpu"] {
+        let mut loops = commands.lines().filter(|line| line.contains("operate.sh drain"));
+        assert!(loops.any(|line| line.contains(selector)), "{commands}");
+    }
+}
+
+#[test]
+fn a_renamed_pool_keeps_its_nodes_unless_its_selector_changes() {
+    let rollout = |edits: &[(&str, &str)]| commands(&compared(&rented(&[]), &rented(edits)));
+    let renamed = ("pool gpus", "pool shared");
+
+    assert!(!rollout(&[renamed]).contains("with the provider's tools"));
+
+    let grown = rollout(&[renamed, ("gpu[2]", "gpu[3]")]);
+    assert!(
+        grown.contains("pool shared grow from 2 to 3") && !grown.contains("pool gpus"),
+        "{grown}"
+    );
+
+    let replaced = rollout(&[renamed, ("\"gpu\" }", "\"new\" }")]);
+    assert!(replaced.contains("shrink pool gpus from 2 to 0"), "{replaced}");
+}
+
+#[test]
+fn maintenance_names_no_invented_node_in_a_command() {
+    let files = rented(&[]);
+    let off = rented(&[("existing =", "maintenance = gpu[0], existing =")]);
+
+    for (old, new, command) in [(&files, &off, "drain NODE"), (&off, &files, "uncordon NODE")] {
+        let commands = commands(&compared(old, new));
+        let mut executed = commands.lines().filter(|line| !line.starts_with('#'));
+        assert!(
+            commands.contains(command) && !executed.any(|own| own.contains("gpu-0")),
+            "{commands}"
+        );
+    }
+}

@@ -46,7 +46,7 @@ pub(crate) static NEW_SELECTOR: &Fact = &Fact::new(
     &[],
     "",
     Impact::Unknown,
-    "other nodes can get the pool's labels, which can change their MIG layout or GPU sharing",
+    "nodes can get or lose the pool's labels, which can change their MIG layout or GPU sharing",
     EXISTING_LABELS,
 );
 

@@ -13,6 +13,9 @@ use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 use crate::support::base::names::count_of;
 
+/// The layout without MIG.
+pub(super) const NO_PARTITIONS: &str = "all-disabled";
+
 /// Whether only a restart of the driver pods applies the change.
 pub(super) fn restarts_driver(change: &Change) -> bool {
     let is_setting = |field: &Field| {
@@ -37,7 +40,7 @@ fn layout(change: &Change) -> Option<&str> {
         ChangeKind::Removed if change.follows(MIG_SWITCHED) => None,
         _ => fields(change).iter().find(|field| is_layout(field))?.new.as_ref(),
     };
-    Some(new.and_then(|value| value.as_str()).unwrap_or("all-disabled"))
+    Some(new.and_then(|value| value.as_str()).unwrap_or(NO_PARTITIONS))
 }
 
 fn is_layout(field: &Field) -> bool {
@@ -71,7 +74,11 @@ fn relabel(name: &str, layout: Option<&str>) -> Vec<String> {
 }
 
 /// Repartitions the nodes that match a selector, one at a time.
-fn relabel_selected(selector: &str, layout: Option<&str>, releases_gpus: bool) -> Action {
+pub(super) fn relabel_selected(
+    selector: &str,
+    layout: Option<&str>,
+    releases_gpus: bool,
+) -> Action {
     const NODE: &str = "\"$node\"";
     let operate = |command: &str| format!("sh install/operate.sh {command} {NODE}");
 
@@ -89,6 +96,10 @@ fn relabel_selected(selector: &str, layout: Option<&str>, releases_gpus: bool) -
 }
 
 impl Rollout<'_> {
+    pub(super) fn changes_mig_labels(&self) -> bool {
+        self.changes(&[Stage::Objects]).into_iter().any(|change| layout(change).is_some())
+    }
+
     /// The MIG manager repartitions a node as soon as its label changes.
     pub(super) fn partitions(&self) -> Task {
         let all = self.changes(&[Stage::Objects]);

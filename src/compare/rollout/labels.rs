@@ -6,6 +6,7 @@ use super::super::impact::hosts::{MIG_SWITCHED, UNLABELLED};
 use super::super::machines::MIG_LABEL;
 use super::super::{Change, ChangeKind, Comparison, Side};
 use super::Action;
+use super::gpus::{NO_PARTITIONS, relabel_selected};
 use crate::generate::lower::kubernetes::node_selection::selector_file;
 use crate::support::base::escape::shell_word;
 
@@ -13,7 +14,7 @@ use crate::support::base::escape::shell_word;
 pub(in crate::compare) struct LabelSteps {
     /// The selector of each pool whose nodes are labelled without their names.
     selectors: BTreeMap<String, String>,
-    removals: Vec<String>,
+    actions: Vec<Action>,
 }
 
 /// Whether a Node object has left the bundle, although its host stays.
@@ -46,8 +47,9 @@ impl LabelSteps {
         self.selectors.get(pool).map(String::as_str)
     }
 
-    pub(super) fn removals(&self) -> impl Iterator<Item = Action> {
-        self.removals.iter().cloned().map(Action::Run)
+    /// What must happen before `apply.sh` runs.
+    pub(super) fn actions(&self) -> impl Iterator<Item = Action> {
+        self.actions.iter().cloned()
     }
 
     fn remove_labels(
@@ -65,12 +67,18 @@ impl LabelSteps {
         match selectors {
             [Some(before), Some(after)] if before != after => {
                 let keys = BTreeSet::from_iter(old_labels(old, &file).into_values().flatten());
+                for leaving in differences(before, after) {
+                    if keys.contains(MIG_LABEL) {
+                        self.actions.push(relabel_selected(&leaving, Some(NO_PARTITIONS), false));
+                    }
+                    self.remove(&format!("-l {}", shell_word(&leaving)), &keys);
+                }
 
-                // A node has left the pool if it lacks any one label of the new selector.
-                for label in after.split(',').filter(|own| before.split(',').all(|old| old != *own))
-                {
-                    let left = format!("{before},{}", label.replacen('=', "!=", 1));
-                    self.remove(&format!("-l {}", shell_word(&left)), &keys);
+                let host = comparison.after.hosts.iter().find(|host| host.pool == pool);
+                if let Some(layout) = host.and_then(|host| host.labels.get(MIG_LABEL)) {
+                    for joining in differences(after, before) {
+                        self.actions.push(relabel_selected(&joining, Some(layout), false));
+                    }
                 }
             }
             _ if names.is_empty() => {}
@@ -93,18 +101,21 @@ impl LabelSteps {
     }
 
     fn remove(&mut self, nodes: &str, keys: &BTreeSet<String>) {
-        // Without this label, the GPUs would keep their partitions.
-        let word = |key: &String| match key.as_str() {
-            MIG_LABEL => format!("--overwrite {MIG_LABEL}=all-disabled"),
-            _ => shell_word(&format!("{key}-")).to_string(),
-        };
+        // The step that removes the partitions has set that label, and it must stay.
+        let keys = keys.iter().filter(|key| *key != MIG_LABEL);
+        let words = Vec::from_iter(keys.map(|key| shell_word(&format!("{key}-")).to_string()));
 
-        let words = Vec::from_iter(keys.iter().map(word));
-        let command = format!("kubectl label nodes {nodes} {}", words.join(" "));
-        if !keys.is_empty() && !self.removals.contains(&command) {
-            self.removals.push(command);
+        let command = Action::Run(format!("kubectl label nodes {nodes} {}", words.join(" ")));
+        if !words.is_empty() && !self.actions.contains(&command) {
+            self.actions.push(command);
         }
     }
+}
+
+/// Selectors that together find the nodes which match `first`, but lack a label of `second`.
+fn differences(first: &str, second: &str) -> Vec<String> {
+    let others = second.split(',').filter(|label| first.split(',').all(|own| own != *label));
+    others.map(|label| format!("{first},{}", label.replacen('=', "!=", 1))).collect()
 }
 
 /// The keys of the labels that the old bundle sets, by host.

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 use super::super::Impact;
-use super::super::plan::Host;
+use super::super::plan::{Host, Plan};
 use super::hosts::limit;
 use super::stages::Stage;
 use super::{Action, HOSTS_PER_PLAY, Rollout, Task, any_in, names, select};
@@ -16,6 +16,26 @@ use crate::support::base::folder::Folder;
 struct Succession<'a> {
     old: &'a Host,
     new: &'a Host,
+}
+
+/// The hosts of a pool. A pool that only has another name in `plan` is found by its selector.
+fn size_of_pool(plan: &Plan, other: &Plan, name: &str) -> usize {
+    if let Some(pool) = plan.pools.iter().find(|pool| pool.name == name) {
+        return pool.hosts;
+    }
+
+    let Some(named) = other.pools.iter().find(|pool| pool.name == name) else { return 0 };
+    let mut renamed =
+        plan.pools.iter().filter(|pool| other.pools.iter().all(|own| own.name != pool.name));
+    let same = renamed.find(|pool| !pool.selector.is_empty() && pool.selector == named.selector);
+    same.map_or(0, |pool| pool.hosts)
+}
+
+fn operate_by_hand(command: &str, Host { name, pool, .. }: &Host) -> Action {
+    Action::instruction(format!(
+        "run `sh install/operate.sh {command} NODE` for the node of pool {pool} that the design \
+        calls {name}"
+    ))
 }
 
 impl<'a> Rollout<'a> {
@@ -31,10 +51,10 @@ impl<'a> Rollout<'a> {
         }
 
         for name in self.unnamed_pools() {
-            let [old, new] = [self.before, self.after].map(|plan| {
-                plan.pools.iter().find(|pool| pool.name == name).map_or(0, |pool| pool.hosts)
-            });
-            if new.cmp(&old) != direction {
+            let old = size_of_pool(self.before, self.after, name);
+            let new = size_of_pool(self.after, self.before, name);
+            let is_old_name = self.after.pools.iter().all(|pool| pool.name != name) && new > 0;
+            if new.cmp(&old) != direction || is_old_name {
                 continue;
             }
 
@@ -90,6 +110,11 @@ impl<'a> Rollout<'a> {
             host.maintenance && !were_in_service.contains(&*host.name)
         });
         for host in hosts {
+            if self.is_unnamed(host) {
+                task.actions.push(operate_by_hand("drain", host));
+                continue;
+            }
+
             off.push(host);
             task.actions.push(Action::Batch(host.name.clone()));
             task.actions.extend(self.checkpoints(&[host]));
@@ -106,6 +131,11 @@ impl<'a> Rollout<'a> {
         let hosts = self.hosts_changed_to(false);
         let mut task = Task::of_hosts("Return hosts to service", Impact::None, &hosts);
         for host in hosts {
+            if self.is_unnamed(host) {
+                task.actions.push(operate_by_hand("uncordon", host));
+                continue;
+            }
+
             let name = &host.name;
             task.note(format!("{name} must be on."));
 

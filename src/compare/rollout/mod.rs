@@ -301,6 +301,10 @@ impl<'a> Rollout<'a> {
         hosts.filter(|host| host.unnamed).map(|host| &*host.pool).collect()
     }
 
+    fn is_unnamed(&self, host: &Host) -> bool {
+        host.unnamed || self.after.cluster.is_cloud()
+    }
+
     fn changes(&self, stages: &[Stage]) -> Vec<&'a Change> {
         let own = self.stages.iter().filter(|(stage, _)| stages.contains(stage));
         own.map(|(_, change)| *change).collect()

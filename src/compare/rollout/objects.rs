@@ -162,7 +162,7 @@ impl<'a> Rollout<'a> {
         }
         self.prepare_infrastructure(&mut task, &changes);
         self.detach_pods(&mut task, &changes);
-        task.actions.extend(self.comparison.label_steps.removals());
+        task.actions.extend(self.comparison.label_steps.actions());
         self.apply_infrastructure(&mut task, &changes);
         task.actions.extend(self.addon_follow_ups());
         if changes.iter().any(|change| change.file == "kubernetes/gpu/partition-profiles.yaml") {

@@ -58,15 +58,22 @@ impl Rollout<'_> {
                 vec![self.disks(), self.upgrade(), self.stop_gpu_pods(), self.release_rails()]
             }
             Network => vec![self.network()],
-            Join => vec![
-                self.end_maintenance(),
-                self.machines(),
-                self.replacement(),
-                self.join(),
-                self.resize_pools(Ordering::Greater),
-            ],
+            Join => {
+                let mut tasks = vec![self.end_maintenance(), self.machines()];
+                tasks.extend(self.labels_before_partitions().then(|| self.partitions()));
+                tasks.extend([
+                    self.replacement(),
+                    self.join(),
+                    self.resize_pools(Ordering::Greater),
+                ]);
+                tasks
+            }
             Leave => vec![self.leave(), self.network_of_removed_hosts()],
-            Hosts => vec![self.platform(), self.host_settings(), self.partitions()],
+            Hosts => {
+                let mut tasks = vec![self.platform(), self.host_settings()];
+                tasks.extend((!self.labels_before_partitions()).then(|| self.partitions()));
+                tasks
+            }
             Infrastructure => vec![self.infrastructure()],
             Devices => vec![
                 self.new_storage_tolerations(),
@@ -81,6 +88,14 @@ impl Rollout<'_> {
                 vec![self.removal(), self.resize_pools(Ordering::Less), self.shrink_node_groups()]
             }
         }
+    }
+
+    /// A change of members labels all nodes, which would repartition busy GPUs without a drain.
+    fn labels_before_partitions(&self) -> bool {
+        let has_new_members = !self.joining.is_empty()
+            || !self.leaving.is_empty()
+            || self.resize_pools(Ordering::Greater).has_work();
+        has_new_members && self.comparison.labels_nodes && self.changes_mig_labels()
     }
 
     /// A pod on a dead host keeps its volumes, so it could not move before that host's drain.

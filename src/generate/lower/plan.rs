@@ -182,6 +182,8 @@ struct Pool<'a> {
     gpus: usize,
     #[serde(skip_serializing_if = "Option::is_none")]
     gpu: Option<&'a str>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    selector: BTreeMap<&'a String, &'a String>,
 }
 
 #[derive(Serialize)]
@@ -468,6 +470,7 @@ fn pool<'a>(d: &'a Design, p: &'a design::Pool) -> Pool<'a> {
             .and_then(|system| system.gpu_model())
             .filter(|_| d.gpu_models(p).len() == 1)
             .map(|gpu| gpu.name.as_str()),
+        selector: p.selector.iter().collect(),
     }
 }
 
