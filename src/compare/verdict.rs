@@ -6,7 +6,9 @@ use super::provenance::Provenance;
 use super::provides::{Lost, Source};
 use super::{Change, ChangeKind, Comparison, Impact, released};
 use crate::compare::subject::Setting;
-use crate::support::base::bundle_path::{Area, BundlePath, PLAN};
+use crate::support::base::bundle_path::Area;
+#[cfg(not(target_arch = "wasm32"))]
+use crate::support::base::bundle_path::{BundlePath, PLAN};
 use crate::support::base::names::{count_of, some_of};
 
 /// Something that the old revision provides and the new one does not.

@@ -107,7 +107,6 @@ impl Artifacts {
     }
 
     /// The users' objects and all generated ones.
-    #[cfg(not(target_arch = "wasm32"))]
     pub(crate) fn all_objects(&self) -> Vec<bundled::Object> {
         let mut objects = self.users_objects();
         for (path, document) in self.documents_under("") {

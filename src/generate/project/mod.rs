@@ -21,7 +21,9 @@ pub(crate) use config::{ForManifests, for_manifests};
 use config::{ProjectFile, check_version};
 pub(crate) use file_kind::{FileKind, embedded_copies};
 pub use locks::{lock, renamed_locks};
-pub(crate) use parameters::{flatten, parse_parameters};
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use parameters::flatten;
+pub(crate) use parameters::parse_parameters;
 pub use sites::entries;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use sites::{entries_in, unmatched_sites};

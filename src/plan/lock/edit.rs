@@ -104,6 +104,7 @@ pub fn without_gone(design: &Design, topology: &Topology) -> Lock {
 }
 
 /// Copies a lock without the addresses on networks that were removed from the design.
+#[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI writes locks"))]
 pub(crate) fn without_gone_networks(design: &Design, lock: &Lock) -> Lock {
     let declared = BTreeSet::from_iter(design.networks.iter().map(Network::written_name));
     lock.with(lock.things.iter().map(|(path, device)| {
