@@ -167,7 +167,7 @@ def start(pod, container, log):
         "mkdir root upper work",
         f"mount -t overlay lab -o lowerdir={DEBIAN},upperdir=upper,workdir=work root",
         "mount -t proc -o ro,X-mount.mkdir lab root/proc",
-        "rm -f root/var/run root/etc/resolv.conf",
+        "rm -rf root/var/run root/etc/resolv.conf",
         f"hostname {pod['metadata']['name']}",
         *mount_commands(pod, container),
         shlex.join(["exec", "env", "-i", *assignments, "/usr/sbin/chroot", "root", *arguments]),
