@@ -306,3 +306,41 @@ fn a_rollout_asks_for_a_new_login_and_for_detached_volumes() {
     ));
     assert!(taint.contains("stop all pods that use Longhorn volumes"), "{taint}");
 }
+
+const BUCKET: &str = "storage vault : s3 { bucket = \"b\", endpoint = \"https://s3.example.com\" }";
+
+#[test]
+fn a_bucket_for_backups_needs_no_driver() {
+    let backup = format!("{BUCKET}\ncontrol_plane {{ etcd {{ backup {{ storage = vault }} }},");
+    let files = lab(&[("control_plane {", &backup)]);
+    let has_driver = |files: &StringMap| {
+        let bundle = built(files);
+        let paths = ["README.md", "install/ready.sh"];
+        let asks = paths.map(|path| bundle[path].contains("aws-secret"));
+
+        assert_eq!(asks, [bundle["install/install.sh"].contains("mountpoint-s3"); 2]);
+        asks[0]
+    };
+
+    assert!(!has_driver(&files));
+    assert!(has_driver(&with_file(&files, "cluster.lock", "aic-lock 1 defaults 5\n")));
+
+    let volume = "volume corpus { storage = vault, size = 1TB, access = read_only_many }";
+    assert!(has_driver(&with_edits(&files, &[(BUCKET, &format!("{BUCKET}\n{volume}"))])));
+}
+
+#[test]
+fn a_drivers_secret_does_not_hold_up_the_checks_of_other_volumes() {
+    let volume = "volume corpus { storage = vault, size = 1TB, access = read_only_many, \
+        namespaces = [\"data\"] }";
+    let files = lab(&[("control_plane {", &format!("{BUCKET}\n{volume}\ncontrol_plane {{"))]);
+    let script = &built(&files)["install/ready.sh"];
+
+    let waits = |name: &str| {
+        let mut lines = script.lines().map(str::trim);
+        let line = lines.find(|own| own.starts_with(['o', 'a']) && own.contains(name)).unwrap();
+        line.contains("aws-secret")
+    };
+    assert!(waits("persistentvolumeclaim/corpus"));
+    assert!(!waits("deployment.apps/notebook") && !waits("addon longhorn-system"));
+}

@@ -261,7 +261,8 @@ fn write_prerequisites(c: &Compilation, out: &mut String) {
         }
     }
     for storage in &d.storages {
-        let software = storage_prerequisites(d.cluster.distribution, storage);
+        let mut software = storage_prerequisites(d.cluster.distribution, storage);
+        software.retain(|_| d.needs_driver(storage));
         let access = [nfs_export(c, storage), write_access(d, storage)];
         for prerequisite in access.into_iter().flatten().chain(software) {
             let _ = writeln!(out, "- {prerequisite} ({}).", storage.at.source);

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::generate::Compilation;
-use crate::language::design::{Auth, Design, GATEWAYS, GatewayController, Issuer, Route, Workload};
+use crate::language::design::{
+    Auth, Design, GATEWAYS, GatewayController, Issuer, Route, StorageId, Workload,
+};
 
 /// What waits for a missing object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -11,8 +13,9 @@ pub(super) enum Use {
     Certificate,
     Login,
     Pod,
-    /// The pods of a storage driver or of Alertmanager.
-    Addon,
+    Alertmanager,
+    /// The pods of this storage's driver, and everything that mounts its volumes.
+    Storage(StorageId),
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -52,7 +55,7 @@ fn of_alerts(design: &Design) -> Option<Required> {
         .filter(|_| !cluster.has(crate::language::design::Existing::Prometheus))?;
     Some(Required {
         purpose: String::new(),
-        usage: Use::Addon,
+        usage: Use::Alertmanager,
         kind: "secret generic",
         namespace: cluster.monitoring().into(),
         name: alerts.secret.clone(),
@@ -141,13 +144,14 @@ fn of_workloads(design: &Design) -> Vec<Required> {
 }
 
 fn of_storages(design: &Design) -> impl Iterator<Item = Required> {
-    design.storages.iter().filter_map(|storage| {
+    design.storages.with_ids().filter_map(|(id, storage)| {
         let driver = storage.driver();
-        let is_installed = !design.cluster.distribution.packages_driver(driver.word);
+        let is_installed = design.needs_driver(storage)
+            && !design.cluster.distribution.packages_driver(driver.word);
         let (secret, chart) = driver.secret.as_ref().zip(driver.chart).filter(|_| is_installed)?;
         Some(Required {
             purpose: String::new(),
-            usage: Use::Addon,
+            usage: Use::Storage(id),
             kind: "secret generic",
             namespace: chart.namespace.into(),
             name: secret.name.unwrap_or(&storage.name).into(),

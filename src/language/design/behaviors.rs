@@ -346,4 +346,7 @@ impl Defaults {
 
     /// A manifest's pod gets its pool's selector and tolerations beside its own.
     pub(crate) const MERGED_PLACEMENT: Self = Self::Sixth;
+
+    /// A bucket that holds only the backups of etcd gets no CSI driver.
+    pub(crate) const NO_DRIVER_FOR_BACKUPS: Self = Self::Sixth;
 }

@@ -1,7 +1,8 @@
 //! What the cluster adds to objects that say nothing: a StorageClass and a GPU toleration.
 
 use super::{
-    Defaults, Design, Distribution, Existing, PartKind, Provisioner, Storage, StorageKind,
+    Defaults, Design, Distribution, Existing, PartKind, Provisioner, Storage, StorageId,
+    StorageKind,
 };
 
 /// Source: k3s-io/k3s, the default of `--default-local-storage-path`.
@@ -29,6 +30,17 @@ impl Design {
     /// Whether the bundle installs Kubernetes, so that nobody else has chosen its defaults.
     pub(crate) fn installs_cluster(&self) -> bool {
         !self.cluster.has(Existing::Kubernetes) && !self.cluster.distribution.is_cloud()
+    }
+
+    /// The hosts upload backups themselves, so a bucket without volumes needs no driver.
+    pub(crate) fn needs_driver(&self, storage: &Storage) -> bool {
+        let is_own = |id: StorageId| self.storages[id].name == storage.name;
+        let backup = self.control_plane.as_ref().and_then(|plane| plane.backup.as_ref());
+
+        let has_only_backups = backup.is_some_and(|own| is_own(own.storage))
+            && storage.dynamic_class().is_none()
+            && !self.volumes.iter().any(|volume| volume.sound && is_own(volume.storage));
+        !(has_only_backups && self.lock.has(Defaults::NO_DRIVER_FOR_BACKUPS))
     }
 
     /// The storages that can be the default.

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::super::secrets::{self, Required, Use};
 use super::super::{Artifacts, Content};
 use crate::generate::Compilation;
-use crate::language::design::{Protocol, Route};
+use crate::language::design::{Design, Protocol, Route, StorageId};
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
@@ -46,7 +46,7 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
     for (path, content) in artifacts.files.iter().filter(|file| file.0.starts_with("kubernetes/")) {
         let Content::Documents(documents) = content else { continue };
         for object in documents.iter().map(|document| &document.value) {
-            let Some(line) = object_line(object, &required) else { continue };
+            let Some(line) = object_line(&c.design, object, &required) else { continue };
             if BundlePath(path).is_in(Folder::Workloads) {
                 namespaces.extend(object["metadata"]["namespace"].as_str());
                 workloads.push(line);
@@ -55,12 +55,19 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
             }
         }
     }
-    workloads.extend(c.design.routes().iter().map(|route| request_line(route, &required)));
+    workloads
+        .extend(c.design.routes().iter().map(|route| request_line(&c.design, route, &required)));
     let needs = |entry: &Required| {
         let kind = entry.kind.split(' ').next().unwrap_or_default();
         words(["needs", kind, &entry.namespace, &entry.name, &entry.command()])
     };
-    let for_addons = names(&required, |entry| entry.usage == Use::Addon);
+    let for_addon = |namespace: &str| {
+        names(&required, |entry| match entry.usage {
+            Use::Alertmanager => entry.namespace == namespace,
+            Use::Storage(id) => entry.namespace == namespace || serves_charts(&c.design, id),
+            _ => false,
+        })
+    };
     let releases = c.addons.releases.iter().filter(|release| release.catalogued.is_none());
     let addons: BTreeSet<&str> = releases.map(|release| &*release.chart.namespace).collect();
     let addons = addons.iter().filter(|name| !name.is_empty());
@@ -73,7 +80,7 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
     );
     for (name, lines) in [
         ("prerequisites", required.iter().map(needs).collect()),
-        ("addons", addons.map(|name| words(["addon", name, &for_addons])).collect()),
+        ("addons", addons.map(|name| words(["addon", name, &for_addon(name)])).collect()),
         ("infrastructure", infrastructure),
         ("devices", super::devices::lines(c)),
         ("workloads", workloads),
@@ -95,7 +102,21 @@ fn names(required: &[Required], matches: impl Fn(&Required) -> bool) -> String {
     Vec::from_iter(matching.map(|entry| format!("{}/{}", entry.namespace, entry.name))).join(" ")
 }
 
-fn object_line(object: &Value, required: &[Required]) -> Option<String> {
+/// A chart or a manifest can create volumes of any storage with a provisioner.
+fn serves_charts(design: &Design, storage: StorageId) -> bool {
+    design.storages[storage].dynamic_class().is_some()
+}
+
+/// Whether the JSON text of an object names a volume of the storage, or its StorageClass.
+fn names_storage(design: &Design, text: &str, storage: StorageId) -> bool {
+    let volumes = design.volumes.iter().filter(|volume| volume.storage == storage);
+    let mut names = volumes.map(|volume| &volume.name).chain([&design.storages[storage].name]);
+
+    // A generated name can have a suffix.
+    names.any(|name| text.contains(&format!("\"{name}")))
+}
+
+fn object_line(design: &Design, object: &Value, required: &[Required]) -> Option<String> {
     let group = object["apiVersion"].as_str()?.rsplit_once('/').map_or("", |(group, _)| group);
     let &(_, kind, function) =
         KINDS.iter().find(|row| row.0 == group && object["kind"] == row.1)?;
@@ -106,7 +127,11 @@ fn object_line(object: &Value, required: &[Required]) -> Option<String> {
     let text = if required.is_empty() { String::new() } else { object.to_string() };
     let is_gateway = matches!(group, "gateway.networking.k8s.io" | "cert-manager.io");
     let needs = names(required, |entry| match entry.usage {
-        Use::Addon => function == "volume" || text.contains("\"persistentVolumeClaim\""),
+        Use::Alertmanager => false,
+        Use::Storage(id) => {
+            let has_claim = function == "volume" || text.contains("\"persistentVolumeClaim\"");
+            has_claim && names_storage(design, &text, id)
+        }
         Use::Certificate => is_gateway,
         Use::Login => is_gateway && entry.namespace == namespace,
         Use::Pod => entry.namespace == namespace && text.contains(&format!("\"{}\"", entry.name)),
@@ -114,7 +139,7 @@ fn object_line(object: &Value, required: &[Required]) -> Option<String> {
     Some(words(["object", function, namespace, &name, &needs]))
 }
 
-fn request_line(route: &Route, required: &[Required]) -> String {
+fn request_line(design: &Design, route: &Route, required: &[Required]) -> String {
     let Route { gateway, workload, port, .. } = route;
     let (namespace, object) = if gateway.controller.reads_ingresses() {
         (&*workload.namespace, format!("ingress/{}", route.name()))
@@ -132,9 +157,13 @@ fn request_line(route: &Route, required: &[Required]) -> String {
     let prefix = paths[0].trim_end_matches('/');
     let is_routed = |path: &&str| path.starts_with(&format!("{prefix}/"));
     let health = port.health.as_deref().filter(is_routed).filter(|_| port.models.is_empty());
-    let needs = names(required, |entry| {
-        matches!(entry.usage, Use::Addon | Use::Certificate)
-            || entry.namespace == workload.namespace
+    let needs = names(required, |entry| match entry.usage {
+        _ if entry.namespace == workload.namespace => true,
+        Use::Storage(id) => {
+            let mut volumes = workload.mounts.iter().map(|mount| &design.volumes[mount.volume]);
+            serves_charts(design, id) || volumes.any(|volume| volume.storage == id)
+        }
+        usage => usage == Use::Certificate,
     });
     let (title, number) = (format!("port {} of {}", port.name, route.service), route.outer_port());
     let (host, number) = (port.host.as_deref().unwrap_or_default(), number.to_string());

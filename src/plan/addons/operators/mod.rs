@@ -302,7 +302,9 @@ pub fn wanted(c: &Context) -> impl Iterator<Item = (&'static Operator, String)> 
             let storage = c.design.default_storage().filter(|_| c.design.replaces_local_path())?;
             Some(storage.at.source.to_string())
         }
-        Some(driver) => for_storage(c, |storage| storage.word() == driver.word),
+        Some(driver) => {
+            for_storage(c, |own| own.word() == driver.word && c.design.needs_driver(own))
+        }
         None => (operator.wanted)(c),
     };
     all().filter_map(move |operator| Some((operator, source(operator)?)))
