@@ -8,10 +8,6 @@ use sha2::{Digest as _, Sha256};
 
 use crate::common::*;
 
-/// The lab does not run the validator, so a record without this setting still holds.
-const VALIDATOR_SETTING: &str =
-    "    cuda:\n      env:\n      - name: WITH_WORKLOAD\n        value: \"false\"\n";
-
 pub fn digest(text: &str) -> String {
     let mut hash = Sha256::new();
     for line in text.lines().filter(|line| !line.trim_start().starts_with('#')) {
@@ -47,9 +43,7 @@ fn the_plan_equals_what_the_real_programs_advertise() {
 
         let read = |path: &str| std::fs::read_to_string(out.path().join(path)).unwrap();
         for (path, recorded) in result["inputs"].as_object().unwrap() {
-            let texts = [read(path), read(path).replace(VALIDATOR_SETTING, "")];
-            let is_current = texts.iter().any(|text| *recorded == digest(text));
-            assert!(is_current, "{design}: the record of {path} is stale");
+            assert!(*recorded == digest(&read(path)), "{design}: the record of {path} is stale");
         }
 
         let plan: Value = serde_json::from_str(&read("plan.json")).unwrap();
