@@ -83,7 +83,18 @@ def run(commands):
     log = daemons.log("commands")
     with log.open("w") as output:
         result = subprocess.run(["sh", "-ec", commands], cwd="build", stdout=output, stderr=output, check=False)
-    assert result.returncode == 0, f"{commands}: {log.read_text()[-4000:]}"
+    assert result.returncode == 0, f"{commands}: {log.read_text()[-4000:]}{''.join(unready_pods())}"
+
+
+def unready_pods():
+    """Describes each pod that is not ready. The logs disappear with the test's namespaces."""
+    for pod in api.items("v1", "Pod"):
+        if pod["status"]["phase"] == "Succeeded" or api.condition(pod, "Ready").get("status") == "True":
+            continue
+
+        log = daemons.log(pod["metadata"]["name"])
+        detail = log.read_text()[-2000:] if log.exists() else pod["status"]
+        yield f"\n{pod['metadata']['name']} is not ready: {detail}"
 
 
 def install():
