@@ -66,8 +66,8 @@ def get(address, path):
         return None
 
 
-def query(expression):
-    answer = get(PROMETHEUS, f"/api/v1/query?query={urllib.parse.quote(expression)}")
+def query(expression, address=PROMETHEUS):
+    answer = get(address, f"/api/v1/query?query={urllib.parse.quote(expression)}")
     return answer["data"]["result"] if answer else []
 
 

@@ -6,6 +6,7 @@ import functools
 import designs
 import installation
 import kubelet
+import monitoring
 import pod_network
 import replicas
 from daemons import eventually
@@ -45,7 +46,8 @@ workload triton : inference {{
   {IMAGE}, {SIZE}, {HTTP}
   port metrics {{ number = 8002 }}
   autoscale {{ {LIMITS}, metric = queue_depth }}
-}}"""
+}}
+workload fixed : inference {{ model = qwen3_8b, {SIZE}, {HTTP}, replicas = 2 }}"""
 # The series that scales each Deployment.
 SIGNALS = {
     "plain": RUNNING,
@@ -113,7 +115,7 @@ def reaches(observe, expected):
 
 
 def start(*providers):
-    kubelet.stand_ins["registry.example.com/serve"] = run_server
+    kubelet.stand_ins.update({"registry.example.com/serve": run_server, "vllm/vllm-openai": run_server})
     installation.start(STACK, *providers)
     installation.install()
 
@@ -123,6 +125,7 @@ def up_and_down(controller):
     settings = f'domain = "{pod_network.domain}", autoscaling {{ controller = {controller} }}'
     designs.build(SERVERS, short_delays(controller), settings=settings)
     start(PROVIDERS[controller])
+    scrape_fixed_server()
 
     # The load of the prefill role must not scale the decode role.
     set_load("split-prefill", {RUNNING: BUSY})
@@ -140,6 +143,20 @@ def up_and_down(controller):
 
     set_load("both", {WAITING: IDLE, RUNNING: BUSY})
     reaches(sizes, for_all(1) | {"both": 2})
+
+
+def scrape_fixed_server():
+    """Prometheus has one series for each pod of a vLLM server without `autoscale`."""
+    service = api.call("GET", api.path("v1", "Service", "monitoring", f"{STACK}-prometheus"))
+    address = f"{service['spec']['clusterIP']}:9090"
+
+    def scraped_pods():
+        found = monitoring.query(f'{RUNNING}{{namespace="fixed"}}', address)
+        return sorted(each["metric"]["pod"] for each in found)
+
+    set_load("fixed", {RUNNING: BUSY})
+    reaches(lambda: len(pods("fixed")), 2)
+    reaches(scraped_pods, sorted(name for name, _ in pods("fixed")))
 
 
 def lose_metrics(controller):
