@@ -3,6 +3,7 @@
 import collections
 import itertools
 import re
+from ipaddress import ip_network
 
 import switches
 from rails.ports import ends
@@ -53,6 +54,27 @@ class Fabric:
 
         sh("ip", "link", "set", veth, "netns", end.device)
         ip(end.device, f"link set {veth} name {interface_name(end)} up")
+
+
+class ExistingFabric:
+    """The user's own equipment: one bridge per rail, and a router with the declared gateways."""
+
+    NODE = "router"
+
+    def connect(self, installation):
+        add_node(self.NODE, "ipv4.ip_forward=1")
+        networks = installation.project.design["networks"]
+        rails = {network["rail"]: network for network in networks if network["rail"] is not None}
+
+        for index, network in rails.items():
+            address = f"{network['gateway']}/{ip_network(network['cidr']).prefixlen}"
+            ip(self.NODE, f"link add rail{index} up type bridge", f"address add {address} dev rail{index}")
+
+        ports = [port for agents in installation.agents.values() for port in agents.server.ports if port.rail]
+        for port in ports:
+            index = port.rail.index
+            sh("ip", "link", "set", port.plug, "netns", self.NODE)
+            ip(self.NODE, f"link set {port.plug} mtu {rails[index]['mtu']} master rail{index} up")
 
 
 def check_traffic(interfaces):

@@ -5,7 +5,7 @@ import json
 import re
 from pathlib import Path
 
-from rails.ports import End, cabled_ports, other_port
+from rails.ports import End, Rail, cabled_ports, other_port, rail_index, rail_port
 
 from kit.bundle import load, objects
 from kit.runner import aic
@@ -73,8 +73,16 @@ class Project:
         if peer.device:
             return next(port for port in ports if port.peer == peer)
 
-        ports.append(other_port(row["host"], ports, False, peer))
+        ports.append(self.uncabled_port(row, peer))
         return ports[-1]
+
+    def uncabled_port(self, row, peer):
+        index = rail_index(row["interface"])
+        if index is None:
+            return other_port(row["host"], self.ports[row["host"]], False, peer)
+
+        (fabric,) = (fabric for fabric in self.fabrics.values() if fabric["kind"] != "ethernet")
+        return rail_port(self.nodes[row["host"]], fabric, Rail(fabric["name"], index, 0), peer)
 
     def sample(self):
         """All RDMA nodes of a pool and server model if there are at most four, and otherwise the first and the last."""

@@ -5,7 +5,7 @@ import shutil
 from functools import partial
 
 from rails import modes, record
-from rails.fabric import check_traffic_between_rails
+from rails.fabric import ExistingFabric, check_traffic_between_rails
 from rails.live_cluster import Cluster
 from rails.project import BUILD, CASES, extend, use_case
 
@@ -46,6 +46,15 @@ def case(name, has_traffic=False):
 
 def supernet():
     check_traffic_between_rails(case("supernet", has_traffic=True))
+
+
+def router(mode):
+    use_case("router")
+    edit("rdma : sriov", f"rdma : {mode}")
+    cluster = Cluster()
+    cluster.fabric = ExistingFabric()
+    cluster.deploy()
+    check_traffic_between_rails(cluster.interfaces)
 
 
 def network_mtu():
@@ -124,6 +133,7 @@ SCENARIOS = {
     "case-supernet": supernet,
     "case-network-mtu": network_mtu,
     "case-ipv6": ipv6,
+    **{f"router-{mode}": partial(router, mode) for mode in ("sriov", "shared")},
     **{f"mixed-{mode}": partial(two_servers, mode, is_reversed=False) for mode in MODES},
     **{f"mixed-{mode}-reversed": partial(two_servers, mode, is_reversed=True) for mode in MODES},
     **{f"reinstall-{mode}": partial(modes.install_twice, mode) for mode in MODES},
