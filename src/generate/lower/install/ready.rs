@@ -5,8 +5,8 @@ use std::fmt::Write as _;
 
 use serde_json::Value;
 
+use super::super::Artifacts;
 use super::super::secrets::{self, Required, Use};
-use super::super::{Artifacts, Content};
 use crate::generate::Compilation;
 use crate::language::design::{Design, Protocol, Route, StorageId};
 use crate::support::base::bundle_path::BundlePath;
@@ -41,54 +41,82 @@ const KINDS: [(&str, &str, &str); 20] = [
 /// Writes the script. Must run after the patches, which can rename and delete objects.
 pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
     let required = secrets::required(c);
-    let (mut infrastructure, mut workloads) = (Vec::new(), Vec::new());
-    let mut namespaces = BTreeSet::new();
-    for (path, content) in artifacts.files.iter().filter(|file| file.0.starts_with("kubernetes/")) {
-        let Content::Documents(documents) = content else { continue };
-        for object in documents.iter().map(|document| &document.value) {
-            let Some(line) = object_line(&c.design, object, &required) else { continue };
-            if BundlePath(path).is_in(Folder::Workloads) {
-                namespaces.extend(object["metadata"]["namespace"].as_str());
-                workloads.push(line);
-            } else {
-                infrastructure.push(line);
-            }
-        }
+    let mut checks = ObjectChecks::of(&c.design, artifacts, &required);
+    for route in &c.design.routes() {
+        checks.workloads.push(request_line(&c.design, route, &required));
     }
-    workloads
-        .extend(c.design.routes().iter().map(|route| request_line(&c.design, route, &required)));
-    let needs = |entry: &Required| {
-        let kind = entry.kind.split(' ').next().unwrap_or_default();
-        words(["needs", kind, &entry.namespace, &entry.name, &entry.command()])
-    };
-    let for_addon = |namespace: &str| {
-        names(&required, |entry| match entry.usage {
-            Use::Alertmanager => entry.namespace == namespace,
-            Use::Storage(id) => entry.namespace == namespace || serves_charts(&c.design, id),
-            _ => false,
-        })
-    };
-    let releases = c.addons.releases.iter().filter(|release| release.catalogued.is_none());
-    let addons: BTreeSet<&str> = releases.map(|release| &*release.chart.namespace).collect();
-    let addons = addons.iter().filter(|name| !name.is_empty());
+
     // A private load balancer in a cloud is usually out of reach for the administrator's machine.
     let unreachable =
         if c.design.cluster.distribution.is_cloud() { "unchecked" } else { "waiting" };
     let mut out = format!(
         "unreachable={unreachable}\nworkload_namespaces={}\n",
-        shell_word(&Vec::from_iter(namespaces).join(" "))
+        shell_word(&Vec::from_iter(checks.workload_namespaces).join(" "))
     );
+
     for (name, lines) in [
-        ("prerequisites", required.iter().map(needs).collect()),
-        ("addons", addons.map(|name| words(["addon", name, &for_addon(name)])).collect()),
-        ("infrastructure", infrastructure),
+        ("prerequisites", required.iter().map(prerequisite_line).collect()),
+        ("addons", addon_lines(c, &required)),
+        ("infrastructure", checks.infrastructure),
         ("devices", super::devices::lines(c)),
-        ("workloads", workloads),
+        ("workloads", checks.workloads),
     ] {
         let body = if lines.is_empty() { ":".into() } else { lines.join("\n  ") };
         let _ = writeln!(out, "{name}() {{\n  {body}\n}}");
     }
     artifacts.text("install/ready.sh", include_str!("ready.sh").replace("# @DESIGN@", &out));
+}
+
+/// The lines that wait for the generated objects.
+#[derive(Default)]
+struct ObjectChecks<'a> {
+    infrastructure: Vec<String>,
+    workloads: Vec<String>,
+    workload_namespaces: BTreeSet<&'a str>,
+}
+
+impl<'a> ObjectChecks<'a> {
+    fn of(design: &Design, artifacts: &'a Artifacts, required: &[Required]) -> Self {
+        let mut checks = Self::default();
+        for (path, document) in artifacts.documents_under("kubernetes/") {
+            let object = &document.value;
+            let Some(line) = object_line(design, object, required) else { continue };
+
+            if BundlePath(path).is_in(Folder::Workloads) {
+                checks.workload_namespaces.extend(object["metadata"]["namespace"].as_str());
+                checks.workloads.push(line);
+            } else {
+                checks.infrastructure.push(line);
+            }
+        }
+        checks
+    }
+}
+
+fn prerequisite_line(entry: &Required) -> String {
+    let kind = entry.kind.split(' ').next().unwrap_or_default();
+    words(["needs", kind, &entry.namespace, &entry.name, &entry.command()])
+}
+
+/// One line per namespace of a Helm release.
+fn addon_lines(c: &Compilation, required: &[Required]) -> Vec<String> {
+    let mut namespaces = BTreeSet::new();
+    for release in &c.addons.releases {
+        if release.catalogued.is_none() && !release.chart.namespace.is_empty() {
+            namespaces.insert(&*release.chart.namespace);
+        }
+    }
+
+    let mut lines = Vec::new();
+    for namespace in namespaces {
+        let needs = names(required, |entry| match entry.usage {
+            Use::Alertmanager => entry.namespace == namespace,
+            Use::Storage(id) => entry.namespace == namespace || serves_charts(&c.design, id),
+            _ => false,
+        });
+        lines.push(words(["addon", namespace, &needs]));
+    }
+    lines
 }
 
 pub(super) fn words<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
