@@ -136,7 +136,11 @@ def install():
     (HOME / ".aic/three.s3").write_text('lab:se/cr+et"key\n')
     play("site.yml").says("Ready nodes: 5.")
     use_inventory()
-    assert len(lab.hosts["ws-1"].run("aic-backup list").split()) == 1
+
+    # The timer of another host can save at the same moment as the playbook.
+    latest = get("lease", "-n", "kube-system", "aic-backup")["spec"]["holderIdentity"]
+    backups = lab.hosts["ws-1"].run("aic-backup list").split()
+    assert latest in backups, backups
 
 
 def renew_certificates():

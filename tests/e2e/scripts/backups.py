@@ -116,6 +116,23 @@ def wrong_clock():
     assert run("fetch", ".", str(TARGET / "aic-backups" / name)) == f"./{name}\n"
 
 
+def overlap():
+    """Another host saves the due backup while this host verifies its upload."""
+    prepare(NFS, "5M")
+    with Path("settings").open("a") as settings:
+        settings.write("keep=2\n")
+
+    clock = mock("date", 'exec /usr/bin/date -d "-1 day" "$@"')
+    older = run("save").split()[-1]
+    clock.unlink()
+
+    mock("cmp", "rm bin/cmp; sleep 1; sh build/hosts/aic-backup.sh scheduled >other")
+    assert run("scheduled") == ""
+
+    newer = Path("other").read_text().split()[-1]
+    assert sorted(path.name for path in TARGET.glob("*/*")) == [older, newer]
+
+
 def kill_after_upload():
     killer = mock("cmp", "kill -KILL $PPID")
     process = start("save")
@@ -271,6 +288,7 @@ TESTS = {
     "backups-bucket": bucket,
     "backups-released-format": released_format,
     "backups-wrong-clock": wrong_clock,
+    "backups-overlap": overlap,
     "backups-killed-run": killed_run,
     "backups-line-endings": line_endings,
 }

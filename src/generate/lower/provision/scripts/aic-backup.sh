@@ -20,6 +20,8 @@ key=${AIC_BACKUP_KEY:-/etc/aic/backup.key}
 credentials=${AIC_BACKUP_CREDENTIALS:-/etc/aic/backup.credentials}
 # The backups are in $directory, or in the bucket if it is empty.
 directory=''
+# The time in the Lease when a scheduled run has started, or `none`.
+due_after=''
 # What this run has created and must remove.
 work='' mount_point='' is_mounted='' unverified=''
 # The time limit of aic-backup.service. Older temporary files belong to a run that was killed.
@@ -135,8 +137,8 @@ delete_abandoned_uploads() {
   fi
 }
 
-# store FILE NAME: a backup gets its name only if the storage returns the same bytes.
-store() {
+# upload FILE NAME: stores the file under a temporary name, and verifies the copy.
+upload() {
   # Two hosts can save in the same second.
   part=$2.${work##*.}.part
   if [ -n "$directory" ]; then
@@ -152,11 +154,14 @@ store() {
 
   download "$unverified" "$work/stored"
   cmp "$1" "$work/stored" >&2 || fail "the stored backup differs from the original"
+}
 
+# publish NAME: gives the upload its final name.
+publish() {
   if [ -n "$directory" ]; then
-    mv "$directory/$part" "$directory/$2"
+    mv "$directory/$part" "$directory/$1"
   else
-    s3 moveto "$remote/$part" "$remote/$2" || fail "cannot rename $part in $bucket"
+    s3 moveto "$remote/$part" "$remote/$1" || fail "cannot rename $part in $bucket"
   fi
   unverified=''
 }
@@ -218,6 +223,8 @@ do_list() {
   names
 }
 
+last_success() { k get lease aic-backup --ignore-not-found -o 'jsonpath={.spec.renewTime}'; }
+
 # Prometheus reads the time of the last backup from this Lease.
 record_success() {
   k apply --server-side --force-conflicts -f - >/dev/null <<END
@@ -261,8 +268,15 @@ do_save() {
   work=$(mktemp -d /var/lib/aic/backup.XXXXXX)
   create_archive "$work/backup"
   unpack "$work/backup"
-  store "$work/backup" "$name"
+  upload "$work/backup" "$name"
 
+  # Several hosts can find the same backup due. A second copy would displace an older backup.
+  if [ -n "$due_after" ]; then
+    renewed=$(last_success)
+    [ "${renewed:-none}" = "$due_after" ] || return 0
+  fi
+
+  publish "$name"
   record_success
   delete_oldest
   echo "Saved $name"
@@ -272,7 +286,8 @@ do_scheduled() {
   # Other hosts may save all later backups.
   delete_abandoned_work
 
-  renewed=$(k get lease aic-backup --ignore-not-found -o 'jsonpath={.spec.renewTime}')
+  renewed=$(last_success)
+  due_after=${renewed:-none}
   last=$(date -d "${renewed:-1970-01-01}" +%s)
   now=$(date +%s)
 
