@@ -333,14 +333,20 @@ fn a_bucket_for_backups_needs_no_driver() {
 fn a_drivers_secret_does_not_hold_up_the_checks_of_other_volumes() {
     let volume = "volume corpus { storage = vault, size = 1TB, access = read_only_many, \
         namespaces = [\"data\"] }";
-    let files = lab(&[("control_plane {", &format!("{BUCKET}\n{volume}\ncontrol_plane {{"))]);
-    let script = &built(&files)["install/ready.sh"];
+    let others = r#"volume corpus_index { storage = disks, size = 1GB, access = read_write_once }
+        workload reader : service { namespace = "data", image = "example.com/a:1", cpu = 1
+          memory = 1GiB, mount { volume = corpus, path = "/a", read_only = true } }
+        workload indexer : service { namespace = "data", image = "example.com/a:1", cpu = 1
+          memory = 1GiB, mount { volume = corpus_index, path = "/a" } }"#;
+    let added = format!("{BUCKET}\n{volume}\n{others}\ncontrol_plane {{");
+    let script = &built(&lab(&[("control_plane {", &added)]))["install/ready.sh"];
 
     let waits = |name: &str| {
         let mut lines = script.lines().map(str::trim);
         let line = lines.find(|own| own.starts_with(['o', 'a']) && own.contains(name)).unwrap();
         line.contains("aws-secret")
     };
-    assert!(waits("persistentvolumeclaim/corpus"));
+    assert!(waits("persistentvolumeclaim/corpus ") && waits("deployment.apps/reader"));
+    assert!(!waits("persistentvolumeclaim/corpus-index") && !waits("deployment.apps/indexer"));
     assert!(!waits("deployment.apps/notebook") && !waits("addon longhorn-system"));
 }

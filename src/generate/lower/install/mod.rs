@@ -1,6 +1,7 @@
 //! Generates `install/`: Helm values per operator, and the files for the selected GitOps tool.
 
 mod argocd;
+mod claims;
 pub(crate) mod contents;
 mod devices;
 mod flux;

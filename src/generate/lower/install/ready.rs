@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::super::Artifacts;
 use super::super::secrets::{self, Required, Use};
+use super::claims::Claims;
 use crate::generate::Compilation;
 use crate::language::design::{Design, Protocol, Route, StorageId};
 use crate::support::base::bundle_path::BundlePath;
@@ -77,10 +78,11 @@ struct ObjectChecks<'a> {
 
 impl<'a> ObjectChecks<'a> {
     fn of(design: &Design, artifacts: &'a Artifacts, required: &[Required]) -> Self {
+        let claims = Claims::of(design, artifacts);
         let mut checks = Self::default();
         for (path, document) in artifacts.documents_under("kubernetes/") {
             let object = &document.value;
-            let Some(line) = object_line(design, object, required) else { continue };
+            let Some(line) = object_line(&claims, object, required) else { continue };
 
             if BundlePath(path).is_in(Folder::Workloads) {
                 checks.workload_namespaces.extend(object["metadata"]["namespace"].as_str());
@@ -135,16 +137,7 @@ fn serves_charts(design: &Design, storage: StorageId) -> bool {
     design.storages[storage].dynamic_class().is_some()
 }
 
-/// Whether the JSON text of an object names a volume of the storage, or its StorageClass.
-fn names_storage(design: &Design, text: &str, storage: StorageId) -> bool {
-    let volumes = design.volumes.iter().filter(|volume| volume.storage == storage);
-    let mut names = volumes.map(|volume| &volume.name).chain([&design.storages[storage].name]);
-
-    // A generated name can have a suffix.
-    names.any(|name| text.contains(&format!("\"{name}")))
-}
-
-fn object_line(design: &Design, object: &Value, required: &[Required]) -> Option<String> {
+fn object_line(claims: &Claims, object: &Value, required: &[Required]) -> Option<String> {
     let group = object["apiVersion"].as_str()?.rsplit_once('/').map_or("", |(group, _)| group);
     let &(_, kind, function) =
         KINDS.iter().find(|row| row.0 == group && object["kind"] == row.1)?;
@@ -156,10 +149,7 @@ fn object_line(design: &Design, object: &Value, required: &[Required]) -> Option
     let is_gateway = matches!(group, "gateway.networking.k8s.io" | "cert-manager.io");
     let needs = names(required, |entry| match entry.usage {
         Use::Alertmanager => false,
-        Use::Storage(id) => {
-            let has_claim = function == "volume" || text.contains("\"persistentVolumeClaim\"");
-            has_claim && names_storage(design, &text, id)
-        }
+        Use::Storage(id) => claims.storages_of(object).contains(&id),
         Use::Certificate => is_gateway,
         Use::Login => is_gateway && entry.namespace == namespace,
         Use::Pod => entry.namespace == namespace && text.contains(&format!("\"{}\"", entry.name)),
