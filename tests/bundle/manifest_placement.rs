@@ -226,7 +226,15 @@ spec:
         messages(&tenant(&[("workload own", &chart)], &manifest("Deployment", "", 1)))
     };
     assert!(with_chart("").contains("add-on `llm` need the RuntimeClass `nvidia`"));
-    assert!(!with_chart("values { runtimeClassName = \"nvidia\" }").contains("AIC1417"));
+    for (values, is_set) in [
+        (r#"runtimeClassName = "nvidia""#, true),
+        (r#"server { runtimeClass { name = "nvidia" } }"#, true),
+        (r#"runtimeClassName = """#, false),
+        (r#"runtimeClass { create = false }, gpu { type = "nvidia" }"#, false),
+    ] {
+        let text = with_chart(&format!("values {{ {values} }}"));
+        assert_eq!(text.contains("AIC1417"), !is_set, "{values}: {text}");
+    }
 }
 
 #[test]

@@ -165,7 +165,7 @@ fn missing_runtime(c: &Context, addon: &Addon, release: &Release) -> Option<Diag
     let mut pools =
         c.design.pools.with_ids().filter(|(id, _)| addon.pool.is_none_or(|own| own == *id));
     let class = pools.find_map(|(_, pool)| provided_class(c.design, pool))?;
-    if release.values.to_string().to_lowercase().contains("runtimeclass") {
+    if names_runtime_class(&release.values, false) {
         return None;
     }
 
@@ -177,6 +177,18 @@ fn missing_runtime(c: &Context, addon: &Addon, release: &Release) -> Option<Diag
             .at(addon.at.field("requests"), "requests GPUs")
             .help("set the chart's value for `runtimeClassName` in `values`, or allow this code"),
     )
+}
+
+/// Whether a text is set at or below a key such as `runtimeClassName` or `runtimeClass`.
+fn names_runtime_class(value: &Value, is_below_key: bool) -> bool {
+    match value {
+        Value::String(text) => is_below_key && !text.is_empty(),
+        Value::Array(items) => items.iter().any(|item| names_runtime_class(item, is_below_key)),
+        Value::Object(fields) => fields.iter().any(|(key, field)| {
+            names_runtime_class(field, is_below_key || key.to_lowercase().contains("runtimeclass"))
+        }),
+        _ => false,
+    }
 }
 
 fn pinned_images(addon: &Addon) -> Diagnostic {
