@@ -7,11 +7,13 @@ import shutil
 import threading
 from pathlib import Path
 
+import manifest_placement
 import node_names
 import patch_verdicts
 import patches
 import pod_security
 import ready_devices
+import ready_secrets
 import server_orders
 
 from kit import control_plane, gpu_records, nodes
@@ -195,7 +197,9 @@ main(
         "kustomize-patches": patches.test,
         "patches": patch_verdicts.test,
         "pod-security": pod_security.test,
+        "manifest-placement": manifest_placement.test,
         "ready-devices": ready_devices.test,
+        "ready-secrets": ready_secrets.test,
         "server-orders": server_orders.test,
         "selected-nodes": node_names.test_selected,
         "selected-unequal": node_names.test_unequal,
