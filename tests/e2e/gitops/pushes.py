@@ -1,4 +1,4 @@
-"""One cluster goes from generation 4 to generation 5, and then through the changes of ordinary operation."""
+"""One cluster goes from generation 4 to the current defaults, and then through the changes of ordinary operation."""
 
 import os
 import re
@@ -44,7 +44,7 @@ def install_generation_4(delivery):
 
 
 def migrate(delivery):
-    """Generation 5 also changes the pod template of `web`, as the review says. No other pod may restart."""
+    """The migration also changes the pod template of `web`, as the review says. No other pod may restart."""
     replaced = user.running_pods("web")
     pods = user.running_pods() - replaced
     aic("lock", "--defaults")
@@ -55,10 +55,20 @@ def migrate(delivery):
         (command,) = re.findall(r"run `(sh install/argocd/connect.sh) REPOSITORY`", rollout)
         aic("build")
         sh(*command.split(), git_server.URL, cwd="build")
-    delivery.push("Migrate to generation 5")
+    delivery.push("Migrate to the current defaults")
+    if delivery.name == "argocd":
+        delete_unowned(delivery, rollout)
     delivery.settle()
     eventually(lambda: replaced & user.running_pods() and "the old pod of web is still running")
     assert pods <= user.running_pods(), "the migration restarted a pod"
+
+
+def delete_unowned(delivery, rollout):
+    """The new Applications have never owned what the same push removes, so the rollout's last step deletes it."""
+    delivery.settle(kept=["ResourceQuota/gpus"])
+
+    (commands,) = re.findall(r"^## \d+\. Removed objects.*?```sh\n(.*?)```", rollout, re.DOTALL | re.MULTILINE)
+    sh("sh", "-ec", commands, cwd="build")
 
 
 def edit_jobs(delivery):
