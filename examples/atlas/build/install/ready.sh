@@ -129,12 +129,13 @@ needs() {
 check() {
   title=$1 needed=$2 namespace=$3 && shift 3
   ! grep -qxF -- "$title" "$work/ok" || return 0
-  state=''
-  for name in $needed; do
-    case $missing in *" $name "*) state="unchecked it needs $name" ;; esac
-  done
-  [ -n "$state" ] || state=$("$@" | tr '\n' ' ')
+  state=$("$@" | tr '\n' ' ')
   state=${state% }
+
+  # A missing object excuses a failure. A namespace also has pods that work without it.
+  for name in $needed; do
+    case $missing in *" $name "*) [ "$state" = ok ] || state="unchecked it needs $name" ;; esac
+  done
   case $state in
     ok) echo "$title" >>"$work/ok" ;;
     ok\ *) echo "$title" >>"$work/ok" && printf '  %s: %s\n' "$title" "${state#* }" >>"$work/urls" ;;
