@@ -138,11 +138,11 @@ def removal_from_shared_namespace():
     assert members.refusal("POST", f"{members.collection(token)}?dryRun=All", token, "s01")
 
 
-def plant(queue):
-    """Starts a job that mounts an NFS export, which the old bundle allows."""
+def plant(queue, source):
+    """Starts a job with a volume that the old bundle allows."""
     container = {"name": "a", "image": "unused", "resources": {"requests": {"cpu": "1"}}}
     pod = members.in_pod(restartPolicy="Never", containers=[container], tolerations=[{"operator": "Exists"}])
-    job = merged(api.new("batch/v1", "Job", "planted", queue, **pod), volume(nfs={"server": "nas.test", "path": "/"}))
+    job = merged(api.new("batch/v1", "Job", "planted", queue, **pod), volume(**source))
 
     before = running(queue)
     assert wait(lambda: not members.dry_run(job, queue), 10)
@@ -151,7 +151,7 @@ def plant(queue):
     return job
 
 
-def upgrade(example, workload, queue):
+def upgrade(example, workload, queue, **source):
     shutil.copytree(RELEASED / example, ".", dirs_exist_ok=True)
     with mock.patch.dict(os.environ, AIC=os.environ["AIC_PREVIOUS"]):
         aic("build")
@@ -159,7 +159,7 @@ def upgrade(example, workload, queue):
     assert lab.submit(workload)
     if example == "university":
         members.start(members.template(queue))
-    planted = plant(queue)
+    planted = plant(queue, source)
     predictions.forget()
     before = running()
 
@@ -177,7 +177,9 @@ def upgrade(example, workload, queue):
 
 TESTS = {"removal": removal, "removal-shared": removal_from_shared_namespace}
 if "AIC_PREVIOUS" in os.environ:
-    TESTS["upgrade-university"] = functools.partial(upgrade, "university", "chat", "s01")
-    TESTS["upgrade-training"] = functools.partial(upgrade, "training", "hello", "research")
+    export = {"server": "nas.test", "path": "/"}
+    TESTS["upgrade-university"] = functools.partial(upgrade, "university", "chat", "s01", nfs=export)
+    # Without `login`, the policy enforces only the level `baseline`, which allows an export.
+    TESTS["upgrade-training"] = functools.partial(upgrade, "training", "hello", "research", hostPath={"path": "/"})
 else:
     print("not run: the tests upgrade-*, because AIC_PREVIOUS does not name the program of release 0.4.0")
