@@ -82,6 +82,22 @@ fn every_gpu_pod_of_a_manifest_gets_the_installed_runtime_class() {
 }
 
 #[test]
+fn only_an_existing_operator_needs_the_class_on_a_cluster_of_ones_own() {
+    let chart = "addon llm { chart = \"llm\", repository = \"https://charts.example.com\"
+      version = \"1.0.0\", requests { cpu = 1, memory = 1GiB, gpus = 1 } }\nworkload own";
+    let owner = [NO_POOL, (", namespaces", ""), ("workload own", chart)];
+    let files = tenant(&owner, &manifest("Deployment", "", 1));
+
+    assert_eq!(spec(&files)["runtimeClassName"], "nvidia");
+    assert_eq!(spec(&locked(&files))["runtimeClassName"], Value::Null);
+    assert!(messages(&files).contains("add-on `llm` need the RuntimeClass `nvidia`"));
+
+    let with_cdi = with_edits(&files, &[(", gpu_operator", "")]);
+    assert_eq!(spec(&with_cdi)["runtimeClassName"], Value::Null);
+    assert!(!messages(&with_cdi).contains("RuntimeClass"));
+}
+
+#[test]
 fn other_pods_of_a_manifest_keep_their_runtime() {
     let selector = "nodeSelector: {accelerator: l40s}";
     assert_eq!(runtime_class(&[NO_POOL], manifest("Deployment", selector, 0)), Value::Null);

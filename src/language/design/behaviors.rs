@@ -344,7 +344,8 @@ impl Defaults {
     /// The unnamed nodes of an existing cluster get their labels through the pool's selector.
     pub(crate) const LABELS_BY_SELECTOR: Self = Self::Sixth;
 
-    /// A manifest's pod gets its pool's selector and tolerations beside its own.
+    /// A manifest's pod gets its pool's selector and tolerations beside its own, and the class that
+    /// its GPUs need.
     pub(crate) const MERGED_PLACEMENT: Self = Self::Sixth;
 
     /// A bucket that holds only the backups of etcd gets no CSI driver.

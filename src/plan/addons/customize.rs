@@ -8,7 +8,7 @@ use super::operators::{self, Wave};
 use super::{Addons, Context, Release, pods, validate};
 use crate::language::design::Addon;
 use crate::plan::nodes::ChartValue;
-use crate::plan::nodes::runtime::provided_class;
+use crate::plan::nodes::runtime::installed_class;
 use crate::plan::nodes::selector;
 use crate::plan::objects::{kinds::tolerations, merge};
 use crate::support::base::{Diagnostic, Span};
@@ -159,12 +159,12 @@ fn warning(at: Span, message: String) -> Diagnostic {
         .help("test the change, then add `@allow(addon-override, \"reason\")` to the declaration")
 }
 
-/// Charts have no common value for the RuntimeClass, so the bundle cannot set a tenant's class.
+/// Charts have no common value for the RuntimeClass, so the bundle cannot set it.
 fn missing_runtime(c: &Context, addon: &Addon, release: &Release) -> Option<Diagnostic> {
     addon.requests.iter().find(|pods| pods.gpus > 0)?;
     let mut pools =
         c.design.pools.with_ids().filter(|(id, _)| addon.pool.is_none_or(|own| own == *id));
-    let class = pools.find_map(|(_, pool)| provided_class(c.design, pool))?;
+    let class = pools.find_map(|(_, pool)| installed_class(c.design, pool))?;
     if names_runtime_class(&release.values, false) {
         return None;
     }

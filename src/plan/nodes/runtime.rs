@@ -44,13 +44,19 @@ pub(crate) fn is_tenant(design: &Design) -> bool {
         && cluster.has(Existing::GpuOperator)
 }
 
-/// The installed class that a tenant's pods need where the NVIDIA runtime is not the default.
-pub(crate) fn provided_class(design: &Design, pool: &Pool) -> Option<&'static str> {
+/// The class of an existing GPU Operator, where the NVIDIA runtime is not the default. The
+/// bundle's own operator uses CDI, which needs no class.
+pub(crate) fn installed_class(design: &Design, pool: &Pool) -> Option<&'static str> {
     use Distribution::{K3s, Rke2, Talos};
 
-    let needs_class = matches!(design.cluster.distribution, K3s | Rke2 | Talos);
-    (needs_class && is_tenant(design) && plugin(design, pool) == Some(GpuVendor::Nvidia))
-        .then_some("nvidia")
+    let needs_class = matches!(design.cluster.distribution, K3s | Rke2 | Talos)
+        && design.cluster.has(Existing::GpuOperator);
+    (needs_class && plugin(design, pool) == Some(GpuVendor::Nvidia)).then_some("nvidia")
+}
+
+/// The installed class that replaces the pool's own class for a tenant.
+pub(crate) fn provided_class(design: &Design, pool: &Pool) -> Option<&'static str> {
+    installed_class(design, pool).filter(|_| is_tenant(design))
 }
 
 /// The class that the pod spec of a manifest names.
@@ -60,19 +66,19 @@ pub(crate) fn stated_class(spec: &Node) -> Option<&str> {
 
 /// The installed class that the pods of a manifest need for their GPUs, but do not name.
 pub(crate) fn lacked_class(design: &Design, pods: &Pods) -> Option<&'static str> {
-    if !is_tenant(design) || stated_class(pods.spec()?).is_some() {
+    if !design.lock.has(Defaults::MERGED_PLACEMENT) || stated_class(pods.spec()?).is_some() {
         return None;
     }
 
     let mut requests = pods.requests();
     requests.retain(|_, amount| *amount > 0);
-    requests.keys().find_map(|resource| provided_class_for(design, resource))
+    requests.keys().find_map(|resource| installed_class_for(design, resource))
 }
 
 /// The installed class for a pod that requests this resource, wherever the pod runs.
-fn provided_class_for(design: &Design, resource: &str) -> Option<&'static str> {
+fn installed_class_for(design: &Design, resource: &str) -> Option<&'static str> {
     for pool in design.pools.iter().filter(|pool| pool.runtime == Runtime::Default) {
-        let Some(class) = provided_class(design, pool) else { continue };
+        let Some(class) = installed_class(design, pool) else { continue };
 
         let is_advertised = |host: &HostId| gpus(design, pool, *host).contains_key(resource);
         if pool.hosts.iter().any(is_advertised) || pool.may_rename_gpus_to(resource) {

@@ -153,7 +153,7 @@ fn object_insertions(
     out
 }
 
-/// A tenant's GPU pod needs the installed RuntimeClass even if it has no pool.
+/// A GPU pod needs the installed RuntimeClass even if it has no pool.
 fn gpu_runtime(input: &Input, text: &str, object: &Object, pods: &Pods) -> Option<Insertion> {
     let design = input.design();
     let spec = pods.spec().filter(|_| pods.pointer.is_some())?;
