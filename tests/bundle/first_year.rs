@@ -350,3 +350,15 @@ fn a_drivers_secret_does_not_hold_up_the_checks_of_other_volumes() {
     assert!(!waits("persistentvolumeclaim/corpus-index") && !waits("deployment.apps/indexer"));
     assert!(!waits("deployment.apps/notebook") && !waits("addon longhorn-system"));
 }
+
+#[test]
+fn a_drivers_secret_excuses_only_the_charts_that_can_use_its_storage() {
+    let added = r#"storage share : smb { server = "//nas/models", capacity = 20TB }
+        addon wiki { chart = "wiki", repository = "https://charts.example.com", version = "1.0.0" }
+        control_plane {"#;
+    let script = &built(&lab(&[("control_plane {", added)]))["install/ready.sh"];
+
+    let lines = script.lines().map(str::trim).filter(|line| line.starts_with("addon "));
+    let excused = Vec::from_iter(lines.filter(|line| line.contains("/share")));
+    assert_eq!(excused, ["addon kube-system kube-system/share", "addon wiki kube-system/share"]);
+}

@@ -72,6 +72,20 @@ impl Addons {
     }
 }
 
+impl Release {
+    /// Whether the chart can create a PVC of the storage.
+    pub(crate) fn may_claim(&self, design: &Design, storage: StorageId) -> bool {
+        // The user's charts and values can name any class, or rely on the default.
+        if self.pinned.is_none() || !self.fields.is_empty() {
+            return design.storages[storage].dynamic_class().is_some();
+        }
+
+        let mut classes = Vec::new();
+        find_classes(design, &self.values, "", &mut classes);
+        classes.iter().any(|(_, (id, _))| *id == storage)
+    }
+}
+
 fn claim(
     pods: &str,
     hosts: &Arc<[HostId]>,

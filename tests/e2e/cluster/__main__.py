@@ -13,7 +13,7 @@ import patch_verdicts
 import patches
 import pod_security
 import ready_devices
-import ready_secrets
+import ready_excuses
 import server_orders
 
 from kit import control_plane, gpu_records, nodes
@@ -199,7 +199,8 @@ main(
         "pod-security": pod_security.test,
         "manifest-placement": manifest_placement.test,
         "ready-devices": ready_devices.test,
-        "ready-secrets": ready_secrets.test,
+        "ready-manifest": ready_excuses.test_manifest,
+        "ready-secrets": ready_excuses.test_secret,
         "server-orders": server_orders.test,
         "selected-nodes": node_names.test_selected,
         "selected-unequal": node_names.test_unequal,

@@ -1,6 +1,6 @@
 //! Generates `install/ready.sh`, which waits until the installed bundle works.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use serde_json::Value;
@@ -9,7 +9,9 @@ use super::super::Artifacts;
 use super::super::secrets::{self, Required, Use};
 use super::claims::Claims;
 use crate::generate::Compilation;
-use crate::language::design::{Design, Protocol, Route, StorageId};
+use crate::k8s::manifests::Object;
+use crate::language::design::{Design, Protocol, Route, StorageId, Workload, WorkloadKind};
+use crate::plan::addons::Release;
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
@@ -43,6 +45,9 @@ const KINDS: [(&str, &str, &str); 20] = [
 pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
     let required = secrets::required(c);
     let mut checks = ObjectChecks::of(&c.design, artifacts, &required);
+    for manifest in &c.manifests {
+        checks.workloads.extend(manifest.objects.iter().filter_map(manifest_line));
+    }
     for route in &c.design.routes() {
         checks.workloads.push(request_line(&c.design, route, &required));
     }
@@ -102,18 +107,21 @@ fn prerequisite_line(entry: &Required) -> String {
 
 /// One line per namespace of a Helm release.
 fn addon_lines(c: &Compilation, required: &[Required]) -> Vec<String> {
-    let mut namespaces = BTreeSet::new();
+    let mut namespaces: BTreeMap<&str, Vec<&Release>> = BTreeMap::new();
     for release in &c.addons.releases {
         if release.catalogued.is_none() && !release.chart.namespace.is_empty() {
-            namespaces.insert(&*release.chart.namespace);
+            namespaces.entry(&release.chart.namespace).or_default().push(release);
         }
     }
 
     let mut lines = Vec::new();
-    for namespace in namespaces {
+    for (namespace, releases) in namespaces {
         let needs = names(required, |entry| match entry.usage {
             Use::Alertmanager => entry.namespace == namespace,
-            Use::Storage(id) => entry.namespace == namespace || serves_charts(&c.design, id),
+            Use::Storage(id) => {
+                entry.namespace == namespace
+                    || releases.iter().any(|release| release.may_claim(&c.design, id))
+            }
             _ => false,
         });
         lines.push(words(["addon", namespace, &needs]));
@@ -132,19 +140,37 @@ fn names(required: &[Required], matches: impl Fn(&Required) -> bool) -> String {
     Vec::from_iter(matching.map(|entry| format!("{}/{}", entry.namespace, entry.name))).join(" ")
 }
 
-/// A chart or a manifest can create volumes of any storage with a provisioner.
-fn serves_charts(design: &Design, storage: StorageId) -> bool {
-    design.storages[storage].dynamic_class().is_some()
+/// Whether the workload, or a chart in its namespace, can have a volume of the storage.
+fn may_use(design: &Design, workload: &Workload, storage: StorageId) -> bool {
+    let mut volumes = workload.mounts.iter().map(|mount| &design.volumes[mount.volume]);
+    if volumes.any(|volume| volume.storage == storage) {
+        return true;
+    }
+
+    let has_own_objects = matches!(workload.kind, WorkloadKind::Manifest { .. })
+        || design.guest_chart(&workload.namespace).is_some();
+    has_own_objects && design.storages[storage].dynamic_class().is_some()
+}
+
+/// The function that reads the state of this kind, and the name of its resource for kubectl.
+fn reader(group: &str, kind: &str) -> Option<(&'static str, String)> {
+    let &(_, _, function) = KINDS.iter().find(|row| row.0 == group && row.1 == kind)?;
+    let resource = format!("{}.{group}", kind.to_lowercase());
+    Some((function, resource.trim_end_matches('.').into()))
+}
+
+fn manifest_line(object: &Object) -> Option<String> {
+    let (function, resource) = reader(object.group(), &object.kind)?;
+    let name = object.root.get("metadata")?.get("name")?.text()?;
+    Some(words(["copied", function, &object.home, &format!("{resource}/{name}")]))
 }
 
 fn object_line(claims: &Claims, object: &Value, required: &[Required]) -> Option<String> {
     let group = object["apiVersion"].as_str()?.rsplit_once('/').map_or("", |(group, _)| group);
-    let &(_, kind, function) =
-        KINDS.iter().find(|row| row.0 == group && object["kind"] == row.1)?;
+    let (function, resource) = reader(group, object["kind"].as_str()?)?;
     let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
-    let resource = format!("{}.{group}", kind.to_lowercase());
-    let name =
-        format!("{}/{}", resource.trim_end_matches('.'), object["metadata"]["name"].as_str()?);
+    let name = format!("{resource}/{}", object["metadata"]["name"].as_str()?);
+
     let text = if required.is_empty() { String::new() } else { object.to_string() };
     let is_gateway = matches!(group, "gateway.networking.k8s.io" | "cert-manager.io");
     let needs = names(required, |entry| match entry.usage {
@@ -177,10 +203,7 @@ fn request_line(design: &Design, route: &Route, required: &[Required]) -> String
     let health = port.health.as_deref().filter(is_routed).filter(|_| port.models.is_empty());
     let needs = names(required, |entry| match entry.usage {
         _ if entry.namespace == workload.namespace => true,
-        Use::Storage(id) => {
-            let mut volumes = workload.mounts.iter().map(|mount| &design.volumes[mount.volume]);
-            serves_charts(design, id) || volumes.any(|volume| volume.storage == id)
-        }
+        Use::Storage(id) => may_use(design, workload, id),
         usage => usage == Use::Certificate,
     });
     let (title, number) = (format!("port {} of {}", port.name, route.service), route.outer_port());
