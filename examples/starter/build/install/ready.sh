@@ -145,6 +145,9 @@ check() {
 }
 # object FUNCTION NAMESPACE OBJECT [NEEDS]
 object() { check "${3%%[./]*} ${2:+$2/}${3#*/}" "${4:-}" "$2" "$1" "$3"; }
+# copied FUNCTION NAMESPACE OBJECT: an object of a manifest can need others that the design does not name.
+copied() { check "${3%%[./]*} $2/${3#*/}" '' "$2" without_waiting "$1" "$3"; }
+without_waiting() { "$@" | sed '1s/^waiting /unchecked it is not ready yet: /'; }
 # addon NAMESPACE [NEEDS]: operators create some of their objects after Helm has finished.
 addon() {
   namespace=$1
