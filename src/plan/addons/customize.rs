@@ -179,7 +179,7 @@ fn missing_runtime(c: &Context, addon: &Addon, release: &Release) -> Option<Diag
     )
 }
 
-/// Whether a text is set at or below a key such as `runtimeClassName` or `runtimeClass`.
+/// Whether a string is set at or below a key such as `runtimeClassName` or `runtimeClass`.
 fn names_runtime_class(value: &Value, is_below_key: bool) -> bool {
     match value {
         Value::String(text) => is_below_key && !text.is_empty(),
