@@ -198,6 +198,7 @@ main(
         "patches": patch_verdicts.test,
         "pod-security": pod_security.test,
         "manifest-placement": manifest_placement.test,
+        "manifest-runtime": manifest_placement.test_without_pool,
         "ready-devices": ready_devices.test,
         "ready-manifest": ready_excuses.test_manifest,
         "ready-secrets": ready_excuses.test_secret,

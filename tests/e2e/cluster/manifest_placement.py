@@ -83,3 +83,16 @@ def test():
     edit("pool = one", "pool = two")
     apply()
     fills("two-ssd")
+
+
+def test_without_pool():
+    """The owner of a cluster with an existing GPU Operator also needs the installed class."""
+    DESIGN.write_text(TENANT.replace(" namespaces,", "").replace(" pool = one,", ""))
+    Path("own.yaml").write_text(MANIFEST)
+    control_plane.start()
+
+    create([new("RuntimeClass", "nvidia", apiVersion="node.k8s.io/v1", handler="nvidia")])
+    create([node("two", "ssd", ["spot"]), node("two", "hdd", [])])
+
+    apply()
+    fills("two-ssd")
