@@ -82,9 +82,12 @@ fn compare_with_release(release: &str) {
 
 #[test]
 fn each_correction_has_an_upgrade_note() {
-    let notes =
-        [include_str!("../../docs/upgrading/0.6.md"), include_str!("../../docs/upgrading/0.7.md")]
-            .concat();
+    let notes = [
+        include_str!("../../docs/upgrading/0.6.md"),
+        include_str!("../../docs/upgrading/0.7.md"),
+        include_str!("../../docs/upgrading/0.8.md"),
+    ]
+    .concat();
     for Correction { heading, .. } in corrections() {
         assert!(notes.contains(&format!("## {heading}\n")), "no section `{heading}`");
     }

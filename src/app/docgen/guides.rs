@@ -84,6 +84,7 @@ pub(crate) const GUIDES: &[Guide] = guides![
     "reference/performance",
     "upgrading/defaults",
     "upgrading/0.7",
+    "upgrading/0.8",
     "upgrading/0.6",
     "upgrading/0.5",
     "upgrading/0.4",

@@ -46,11 +46,13 @@ pub enum Defaults {
     Fifth = 5,
     /// The defaults of version 0.7.
     Sixth = 6,
+    /// The defaults of version 0.8.
+    Seventh = 7,
 }
 
 impl Defaults {
     /// The generation used for a design without a lock file.
-    pub const NEWEST: Self = Self::Sixth;
+    pub const NEWEST: Self = Self::Seventh;
 
     /// Returns the generation with the given number.
     pub fn of(number: u8) -> Option<Self> {
@@ -61,6 +63,7 @@ impl Defaults {
             Self::SharedModels,
             Self::Fifth,
             Self::Sixth,
+            Self::Seventh,
         ]
         .into_iter()
         .find(|defaults| *defaults as u8 == number)
