@@ -102,7 +102,9 @@ fn check_right(case: &Case, failures: &mut Vec<String>) {
         return;
     }
 
-    let files = aic::bundle::texts(aic::bundle::render(aic::lower::lower(&c), &c), &c);
+    let mut artifacts = aic::lower::lower(&c);
+    artifacts.files.retain(|path, _| case.bundle.iter().any(|(_, file, _)| file == path));
+    let files = aic::bundle::texts(aic::bundle::render(artifacts, &c), &c);
     for (is_expected, file, text) in &case.bundle {
         match files.get(file).map(|content| content.contains(text)) {
             None => failures.push(format!("the bundle has no {file}")),

@@ -3,7 +3,7 @@
 
 use crate::bundle::enum_values::{Case, sources};
 use crate::bundle::install_sim::{bundle::Bundle, simulate_install};
-use crate::common::{
+use crate::common::{build_file, 
     StringMap, aic, build_bundle, bundle_of, checked, example, reported, with_edits, write_files,
 };
 use crate::language::diagnostics::assert_mentions;
@@ -200,9 +200,9 @@ fn a_gateway_finds_its_network_among_several() {
         };
         let inside = with("addresses = 10.10.0.10");
         assert_eq!(reported(&inside), [""; 0]);
-        assert!(!build_bundle(&inside)["network/addresses.csv"].contains(",10.10.0.10,"));
+        assert!(!build_file(&inside, "network/addresses.csv").contains(",10.10.0.10,"));
         let is_restricted =
-            |c| build_bundle(c)["kubernetes/gateways/gateway-way.yaml"].contains("^bond0$");
+            |c| build_file(c, "kubernetes/gateways/gateway-way.yaml").contains("^bond0$");
         let stated = with("addresses = 10.10.0.10, network = lan");
         assert!(is_restricted(&stated) && !is_restricted(&inside));
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::bundle::records::Record;
-use crate::common::{
+use crate::common::{build_file, 
     EXAMPLES, StringMap, assert_file, build_bundle, bundle_of, edited, example, numbers,
 };
 
@@ -159,7 +159,7 @@ fn a_node_group_without_hosts_is_left_out() {
     let text = edited(&files["cluster.aic"], "hosts = cpu, nodes", "hosts = [], nodes");
     files.insert("cluster.aic".to_owned(), text);
     let c = aic::compile(&files, "cluster.aic", Options::default());
-    let cluster = &build_bundle(&c)["cluster/eksctl.yaml"];
+    let cluster = &build_file(&c, "cluster/eksctl.yaml");
     assert!(cluster.contains("- name: training") && !cluster.contains("null"), "{cluster}");
 }
 

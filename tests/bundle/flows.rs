@@ -2,7 +2,7 @@
 
 use aic::base::diagnostic::edits_of;
 
-use crate::common::{StringMap, build_bundle, checked, reported, with_edits, with_file};
+use crate::common::{build_file, StringMap, build_bundle, checked, reported, with_edits, with_file};
 
 fn office() -> StringMap {
     with_file(&StringMap::new(), "cluster.aic", include_str!("../designs/office/cluster.aic"))
@@ -130,7 +130,7 @@ fn pods_pass_an_allow_list_only_with_their_nodes_and_authentication() {
 #[test]
 fn gke_pods_reach_the_dns_cache_and_workload_identity() {
     let files = with_file(&StringMap::new(), "cluster.aic", include_str!("../data/gke.aic"));
-    let table = &build_bundle(&checked(&files))["network/flows.csv"];
+    let table = &build_file(&checked(&files), "network/flows.csv");
     assert!(table.contains(",outside,53/UDP 53/TCP,DNS"), "{table}");
     assert!(table.contains(",range 169.254.169.254/32,80/TCP 8080/TCP,workload identity"));
 }

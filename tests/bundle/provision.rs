@@ -4,7 +4,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use crate::common::{
+use crate::common::{build_file, 
     EXAMPLES, StringMap, build_bundle, bundle_of, checked, example, reported, with_edits,
 };
 
@@ -65,7 +65,7 @@ fn replicas_that_fit_the_node_but_not_its_numa_nodes_are_reported() {
 fn reserved_cpus_follow_the_thread_numbering() {
     for (numbering, list) in [("adjacent", "0-1,6-7"), ("cores_first", "0,3,6,9")] {
         let files = with_edits(&lab(), &[("= adjacent", &format!("= {numbering}"))]);
-        assert!(build_bundle(&checked(&files))["hosts/gpus/kubelet.yaml"].contains(list), "{list}");
+        assert!(build_file(&checked(&files), "hosts/gpus/kubelet.yaml").contains(list), "{list}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! Tests for small clusters and first-time use.
 
 use crate::bundle::enum_values::{Case, sources};
-use crate::common::{
+use crate::common::{build_file, 
     StringMap, aic, build_bundle, bundle_of, checked, example, reported, with_edits, with_file,
     write_files,
 };
@@ -128,7 +128,7 @@ fn spark_pair_has_direct_cable_and_unified_memory() {
     );
     assert!(reported(&check_example("sparks", &[("64GiB", "110GiB")]))[0].starts_with("AIC1004"));
     let locked = crate::topology::lock::locked(&example("sparks"));
-    assert_eq!(build_bundle(&checked(&locked))["network/cables.csv"], *cables);
+    assert_eq!(build_file(&checked(&locked), "network/cables.csv"), *cables);
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn mig_profile_limits_gpu_memory() {
 #[test]
 fn no_switch_gets_the_file_of_another_vendor() {
     let eos = sources(&EOS);
-    insta::assert_snapshot!(build_bundle(&checked(&eos))["network/switches/lan-leaf-0.eos.cfg"]);
+    insta::assert_snapshot!(build_file(&checked(&eos), "network/switches/lan-leaf-0.eos.cfg"));
     for (os, port) in [("eos", ",Ethernet2/1,"), ("junos", ",et-0/0/1,"), ("nxos", ",Ethernet1/2,")]
     {
         let texts = with_edits(&eos, &[("os = eos", &format!("os = {os}"))]);
@@ -170,7 +170,7 @@ fn no_switch_gets_the_file_of_another_vendor() {
         assert_eq!(bundle.keys().any(|path| path.contains("/lan-leaf")), os == "eos");
         assert_eq!(bundle["network/README.md"].contains("Configure lan-leaf"), os != "eos");
         assert_eq!(
-            build_bundle(&checked(&crate::topology::lock::locked(&texts)))["network/cables.csv"],
+            build_file(&checked(&crate::topology::lock::locked(&texts)), "network/cables.csv"),
             bundle["network/cables.csv"]
         );
     }

@@ -80,6 +80,20 @@ pub fn bundle_of(example: &str) -> &'static StringMap {
 
 /// The bundle of a design without errors.
 pub fn build_bundle(c: &Compilation) -> StringMap {
+    aic::bundle::texts(aic::bundle::render(artifacts(c), c), c)
+}
+
+/// One file of that bundle. The others are not rendered.
+pub fn build_file(c: &Compilation, path: &str) -> String {
+    let mut artifacts = artifacts(c);
+    // The source map describes all other files.
+    artifacts.files.retain(|own, _| own == path || path == "aic.map.json");
+
+    let mut files = aic::bundle::texts(aic::bundle::render(artifacts, c), c);
+    files.remove(path).unwrap_or_else(|| panic!("the bundle has no {path}"))
+}
+
+fn artifacts(c: &Compilation) -> aic::lower::Artifacts {
     let errors: Vec<String> = c
         .diagnostics
         .iter()
@@ -87,7 +101,7 @@ pub fn build_bundle(c: &Compilation) -> StringMap {
         .map(|d| format!("{} {}", d.code, d.message))
         .collect();
     assert!(errors.is_empty(), "{errors:#?}");
-    aic::bundle::texts(aic::bundle::render(aic::lower::lower(c), c), c)
+    aic::lower::lower(c)
 }
 
 /// Asserts that a generated file is current. `UPDATE_BUNDLES=1` rewrites it.
@@ -150,10 +164,30 @@ pub fn sample<T>(trials: Vec<T>, n: usize) -> Vec<T> {
 
 /// Replaces the first occurrence of `old`, ignoring differences in whitespace.
 pub fn edited(text: &str, old: &str, new: &str) -> String {
-    let words: Vec<String> = old.split_whitespace().map(regex::escape).collect();
-    let pattern = regex::Regex::new(&words.join(r"\s+")).unwrap();
-    let matched = pattern.find(text).unwrap_or_else(|| panic!("`{old}` not found"));
-    format!("{}{}{}", &text[..matched.start()], new.trim(), &text[matched.end()..])
+    let words = Vec::from_iter(old.split_whitespace());
+    let first = words.first().copied().unwrap_or_default();
+
+    // Matches of the first word can overlap.
+    let mut from = 0;
+    while let Some(start) = text[from..].find(first).map(|offset| from + offset) {
+        if let Some(rest) = after_words(&text[start..], &words) {
+            return format!("{}{}{rest}", &text[..start], new.trim());
+        }
+        from = text.ceil_char_boundary(start + 1);
+    }
+    panic!("`{old}` not found")
+}
+
+/// The rest of a text that starts with the words, with any whitespace between them.
+fn after_words<'a>(mut text: &'a str, words: &[&str]) -> Option<&'a str> {
+    for (index, word) in words.iter().enumerate() {
+        let trimmed = text.trim_start();
+        if index > 0 && trimmed.len() == text.len() {
+            return None;
+        }
+        text = trimmed.strip_prefix(word)?;
+    }
+    Some(text)
 }
 
 /// Returns a copy of `files` with one file added or replaced.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use crate::common::{
+use crate::common::{build_file, 
     StringMap, aic, build_bundle, bundle_of, checked, example, proptest_cases, reported,
     with_edits, with_file, write_files,
 };
@@ -263,7 +263,7 @@ fn cabled_atlas() -> StringMap {
         ("unit = 32", "unit = 32, spines = 8"),
     ];
     let planned = with_edits(&example("atlas"), &edits);
-    let list = build_bundle(&checked(&planned))["network/cables.csv"]
+    let list = build_file(&checked(&planned), "network/cables.csv")
         .replace("compute-leaf-", "ibl")
         .replace("compute-spine-", "ibs");
     with_file(
@@ -293,7 +293,7 @@ fn the_next_racks_take_free_ports_and_keep_them() {
             "{new}"
         );
     }
-    let cables = &build_bundle(&checked(&texts))["network/cables.csv"];
+    let cables = &build_file(&checked(&texts), "network/cables.csv");
     assert!(
         cables.contains("train-7,1,OSFP4P2,ibl0,")
             && cables.contains("train-9,1,OSFP4P2,compute-leaf-8,")

@@ -3,7 +3,7 @@
 use aic::base::Severity;
 use aic::schema::{KINDS, Models, Need, Repeat, Shape};
 
-use crate::common::{assert_findings, build_bundle, checked, project, reported};
+use crate::common::{build_file, assert_findings, build_bundle, checked, project, reported};
 
 const DESIGN: &str = r#"use std
 cluster lab { kubernetes = "1.36" }
@@ -103,7 +103,7 @@ assert db.namespace == "db"
     let c = checked(&project(&format!("{DESIGN}{text}")));
     assert!(c.diagnostics.iter().all(|own| !own.code.starts_with("AIC01")), "{:?}", c.diagnostics);
 
-    let web = &build_bundle(&c)["kubernetes/workloads/web/deployment.yaml"];
+    let web = &build_file(&c, "kubernetes/workloads/web/deployment.yaml");
     for value in ["db.db", "10.1.0.1", "web-api-0"] {
         assert!(web.contains(value), "{value} is not in {web}");
     }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::common::{
+use crate::common::{build_file, 
     aic, assert_findings, build_bundle, checked, directory, documents, project, reported,
 };
 
@@ -75,7 +75,7 @@ fn a_chart_shares_the_namespace_of_its_database() {
     assert!(objects("", "policy/db").iter().all(|own| policies.contains(own)));
     assert!(policies.iter().any(|own| own["metadata"]["name"] == "allow-charts"));
     assert!(
-        build_bundle(&compile(chart))["install/install.sh"].contains("hub/values.yaml --timeout")
+        build_file(&compile(chart), "install/install.sh").contains("hub/values.yaml --timeout")
     );
     assert!(compile(&format!("{chart}\nqueue team {{ namespace = \"db\" }}")).has_errors());
 }

@@ -3,7 +3,7 @@
 use aic::Compilation;
 use serde_json::{Value, json};
 
-use crate::common::{StringMap, build_bundle, bundle_of, checked, example, with_edits, with_file};
+use crate::common::{build_file, StringMap, build_bundle, bundle_of, checked, example, with_edits, with_file};
 
 fn compile(name: &str, edits: &[(&str, &str)]) -> Compilation {
     let path = format!("{}/tests/e2e/network/designs/{name}.aic", env!("CARGO_MANIFEST_DIR"));
@@ -58,8 +58,8 @@ fn a_locked_bridged_fabric_reports_its_real_bandwidth_and_migrates_in_place() {
     ));
     assert_eq!(checks(&migrated), [""; 0]);
     assert_eq!(
-        build_bundle(&migrated)["network/cables.csv"],
-        build_bundle(&c)["network/cables.csv"]
+        build_file(&migrated, "network/cables.csv"),
+        build_file(&c, "network/cables.csv")
     );
 }
 
@@ -94,7 +94,7 @@ fn adaptive_routing_gets_400g_links() {
 #[test]
 fn unbonded_ports_give_no_redundancy() {
     let plan: Value =
-        serde_json::from_str(&build_bundle(&compile("spare-port", &[]))["plan.json"]).unwrap();
+        serde_json::from_str(&build_file(&compile("spare-port", &[]), "plan.json")).unwrap();
     assert_eq!(plan["fabrics"][1]["loss_of_a_switch"][0]["hosts_cut_off"], 7);
 }
 
@@ -116,7 +116,7 @@ fn each_infiniband_subnet_has_roots_and_a_manager() {
         4
     );
     assert!(
-        build_bundle(&compile("ib-rail-only", &[]))["network/switches/compute-managers.csv"]
+        build_file(&compile("ib-rail-only", &[]), "network/switches/compute-managers.csv")
             .contains("\n7,")
     );
 }

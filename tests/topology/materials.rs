@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::common::{build_bundle, checked, example};
+use crate::common::{build_file, build_bundle, checked, example};
 
 fn rows(text: &str) -> Vec<BTreeMap<String, String>> {
     csv::Reader::from_reader(text.as_bytes()).deserialize().map(Result::unwrap).collect()
@@ -66,7 +66,7 @@ fn total_power_is_marked_as_a_lower_bound() {
             system bare {{ memory = 64GiB, cpu[1] : p }}\nhost a : bare {{ power = 1.5kW }}\n\
             host b : bare {power}\ncontrol_plane {{ hosts = a }}\npool all {{ hosts = [a, b] }}"
         );
-        build_bundle(&super::paths::compile(&design))["README.md"].clone()
+        build_file(&super::paths::compile(&design), "README.md")
     };
     assert!(readme("{ power = 1kW }").contains("switches draw 2.5 kW."));
     assert!(readme("").contains("draw at least 1.5 kW"));

@@ -11,7 +11,7 @@ use aic::Compilation;
 use aic::design::{Existing, Scheduler, WorkloadWord};
 
 use crate::common::bundle::Bundle as References;
-use crate::common::{EXAMPLES, StringMap, build_bundle, bundle_of, example};
+use crate::common::{build_file, EXAMPLES, StringMap, build_bundle, bundle_of, example};
 use bundle::{Bundle, list, text};
 use serde_json::Value;
 
@@ -185,7 +185,7 @@ fn hosts_with_mac_addresses_can_be_installed() {
         let compile = |sources: &StringMap| {
             aic::compile(sources, "cluster.aic", aic::lang::Options::default())
         };
-        let table = build_bundle(&compile(&sources))["hosts/nics.csv"].clone();
+        let table = build_file(&compile(&sources), "hosts/nics.csv");
         let filled = table.lines().enumerate().map(|(row, line)| {
             let cells: Vec<&str> = line.split(',').collect();
             if row == 0 {
