@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::bundle::data_safety::Project;
+use crate::common::some;
 
 const LAB: &str = include_str!("../../examples/workstations/cluster.aic");
 const CHART: &str = r#"chart = "db", repository = "oci://example.com/charts", version = "1.0.0""#;
@@ -49,23 +50,29 @@ fn values_merge_like_helm_for_every_installer() {
 
 #[test]
 fn bad_input_gives_one_error_and_no_bundle() {
-    for (declaration, message) in [
-        ("addon db { CHART, values_files = \"none.yaml\" }", "none.yaml"),
-        ("addon db { CHART, values_files = \"bad.yaml\" }", "is not valid YAML"),
-        ("addon db { CHART, values = \"a: [\" }", "invalid YAML"),
-        ("addon db { CHART, values = 3 }", "not a map"),
-        ("let r = { a = r, b = r }\naddon db { CHART, values = r }", "32 levels"),
-        ("addon a { CHART, after = b }\naddon b { CHART, after = a }", "cycle"),
-        ("addon gpu_operater { version = \"1\" }", "did you mean `gpu_operator`"),
-        ("addon db { chart = \"./../db\" }", "Chart.yaml"),
-        ("addon db { CHART, namespace = \"everyone\" }", "belongs to a queue"),
-        ("addon kueue { version = \"1; reboot\" }", "exact version"),
-        ("addon traefik { version = \"1\" }", "only its values"),
-        ("patch p { target = \"Deployment/notebok\", merge {} }", "`Deployment/notebook`"),
-        ("patch p { target = \"Service/*\" }", "exactly one"),
-        ("patch p { target = \"Service/*\", merge { spec { ports = 1 } } }", "spec.ports"),
-        ("patch p { target = \"Service/*\", json = [{ op = \"remove\", path = \"/x\" }] }", "/x"),
-    ] {
+    for (declaration, message) in some(
+        [
+            ("addon db { CHART, values_files = \"none.yaml\" }", "none.yaml"),
+            ("addon db { CHART, values_files = \"bad.yaml\" }", "is not valid YAML"),
+            ("addon db { CHART, values = \"a: [\" }", "invalid YAML"),
+            ("addon db { CHART, values = 3 }", "not a map"),
+            ("let r = { a = r, b = r }\naddon db { CHART, values = r }", "32 levels"),
+            ("addon a { CHART, after = b }\naddon b { CHART, after = a }", "cycle"),
+            ("addon gpu_operater { version = \"1\" }", "did you mean `gpu_operator`"),
+            ("addon db { chart = \"./../db\" }", "Chart.yaml"),
+            ("addon db { CHART, namespace = \"everyone\" }", "belongs to a queue"),
+            ("addon kueue { version = \"1; reboot\" }", "exact version"),
+            ("addon traefik { version = \"1\" }", "only its values"),
+            ("patch p { target = \"Deployment/notebok\", merge {} }", "`Deployment/notebook`"),
+            ("patch p { target = \"Service/*\" }", "exactly one"),
+            ("patch p { target = \"Service/*\", merge { spec { ports = 1 } } }", "spec.ports"),
+            (
+                "patch p { target = \"Service/*\", json = [{ op = \"remove\", path = \"/x\" }] }",
+                "/x",
+            ),
+        ],
+        4,
+    ) {
         let project = lab(declaration);
         project.write("bad.yaml", "a: 1\nb: [\n");
         let output = project.run("build --format json", 1);

@@ -1,6 +1,7 @@
 //! What `aic check` predicts about the admission of a user's objects. `.ci/e2e controllers tenants`
 //! compares such predictions with a real API server.
 
+use crate::common::some;
 use crate::common::*;
 
 const JOB: &str = "apiVersion: batch/v1
@@ -32,6 +33,7 @@ fn with_pod_fields(fields: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_job_without_limits_gets_defaults_only_with_the_new_generation() {
     let design = example("university");
     let (status, output) = check(&design, JOB);
@@ -69,9 +71,10 @@ fn a_user_can_create_only_secrets_that_grant_nothing() {
     let (status, output) = check(&design, &secret("user-token", "Opaque"));
     assert_eq!(status, 0, "{output}");
 
-    for refused in
-        [secret("token", "Opaque"), secret("user-token", "kubernetes.io/service-account-token")]
-    {
+    for refused in some(
+        [secret("token", "Opaque"), secret("user-token", "kubernetes.io/service-account-token")],
+        6,
+    ) {
         let (_, output) = check(&design, &refused);
         assert!(output.contains("AIC1629"), "{refused}\n{output}");
     }
@@ -85,7 +88,7 @@ fn the_jobs_on_a_queues_page_are_admitted() {
     let shell =
         edited(shell, "  name: shell\n  labels", "  name: shell\n  namespace: s01\n  labels");
 
-    for job in [&shell, &bundle["users/s01/notebook-s01.yaml"]] {
+    for job in some([&shell, &bundle["users/s01/notebook-s01.yaml"]], 6) {
         let (status, output) = check(&example("university"), job);
         assert_eq!(status, 0, "{job}\n{output}");
     }

@@ -3,8 +3,9 @@
 
 use crate::bundle::enum_values::{Case, sources};
 use crate::bundle::install_sim::{bundle::Bundle, simulate_install};
-use crate::common::{build_file, 
-    StringMap, aic, build_bundle, bundle_of, checked, example, reported, with_edits, write_files,
+use crate::common::{
+    StringMap, aic, build_bundle, build_file, bundle_of, checked, example, reported, some,
+    with_edits, write_files,
 };
 use crate::language::diagnostics::assert_mentions;
 
@@ -161,7 +162,7 @@ fn simulation_detects_missing_connectivity_objects() {
         ("NetworkPolicy", "chat-http.gateway", "reaches no pod"),
         ("CiliumNetworkPolicy", "chat.reaches", "hub.example.com"),
     ];
-    for (kind, name, expected) in gone {
+    for (kind, name, expected) in some(gone, 3) {
         let mut bundle = Bundle::read(bundle_of("inference"));
         bundle
             .documents
@@ -191,7 +192,7 @@ fn host_addresses_skip_gateway_range() {
 /// The `training` example has nine networks and names none of them as the node network.
 #[test]
 fn a_gateway_finds_its_network_among_several() {
-    for pods in ["", ", pods { cidr = 10.244.0.0/16 }"] {
+    for pods in some(["", ", pods { cidr = 10.244.0.0/16 }"], 3) {
         let with = |fields: &str| {
             let gateway = format!("gateway way {{ {fields} }}\ncontrol_plane {{");
             let cluster = format!("\"1.36\"{pods}");

@@ -103,6 +103,7 @@ fn each_side_reads_its_own_parameter_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_environment_is_built_and_reviewed() {
     let (project, root) = (Project::new(""), Path::new(env!("CARGO_MANIFEST_DIR")));
     for file in [

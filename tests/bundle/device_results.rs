@@ -6,6 +6,7 @@ use std::path::Path;
 use serde_json::{Map, Value};
 use sha2::{Digest as _, Sha256};
 
+use crate::common::some;
 use crate::common::*;
 
 pub fn digest(text: &str) -> String {
@@ -28,7 +29,7 @@ fn the_plan_equals_what_the_real_programs_advertise() {
     let results: Map<String, Value> = serde_json::from_str(&text).unwrap();
     assert!(results.len() >= 80);
 
-    for (design, result) in results {
+    for (design, result) in some(results, 25) {
         let out = tempfile::tempdir().unwrap();
         let arguments = [
             "build",
@@ -117,7 +118,7 @@ fn only_the_combinations_of_the_support_page_have_no_diagnostic() {
     let rows = Vec::from_iter(table.take_while(|line| line.starts_with('|')));
     assert_eq!(rows.len(), 16);
 
-    for row in rows {
+    for row in some(rows, 12) {
         let cells = Vec::from_iter(row.split('|').map(str::trim));
         for distribution in ["kubeadm", "k3s", "rke2", "talos", "openshift", "eks", "gke", "aks"] {
             let found = reported(&checked(&combination(cells[1], cells[2], distribution)));

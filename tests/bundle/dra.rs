@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::common::{
     StringMap, aic, build_bundle, checked, commands, compared, directory, documents, edited, items,
-    project, with_file,
+    project, some, with_file,
 };
 
 fn read(path: &str) -> String {
@@ -90,7 +90,7 @@ fn every_claim_matches_the_planned_and_the_recorded_devices() {
         records.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert!(records.len() >= 8);
 
-    for hosts in records.chunk_by(|a, b| a["design"] == b["design"]) {
+    for hosts in some(records.chunk_by(|a, b| a["design"] == b["design"]), 12) {
         let design = hosts[0]["design"].as_str().unwrap();
         let bundle = build_bundle(&checked(&project(&read(design))));
         let plan: Value = serde_json::from_str(&bundle["plan.json"]).unwrap();

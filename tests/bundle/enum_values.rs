@@ -9,7 +9,7 @@ use crate::bundle::install_sim::{self, simulate_install};
 use crate::bundle::records::Record;
 use crate::common::bundle::Bundle;
 use crate::common::schemas::Objects;
-use crate::common::{EXAMPLES, StringMap, digest};
+use crate::common::{EXAMPLES, StringMap, digest, is_whole, some};
 use aic::base::parallel;
 use aic::lang::{Lang, Node, Options, Value};
 use aic::lower::Content;
@@ -607,8 +607,13 @@ fn every_enum_value_is_built() {
         .enumerate()
         .collect();
 
+    let cases = some(cases, 40);
+
     let results = parallel::each(&cases, 2, |(id, case)| build(*id, case));
-    failures.extend(record_differences(&cases, &results));
+    // A record omits what the earlier records contain.
+    if is_whole() {
+        failures.extend(record_differences(&cases, &results));
+    }
     for result in results {
         failures.extend(result.failures);
         built.extend(result.values);
@@ -619,6 +624,10 @@ fn every_enum_value_is_built() {
 
     failures.extend(crate::common::schemas::validate_objects(&objects).0);
     assert!(failures.is_empty(), "{}", failures.join("\n"));
+
+    if !is_whole() {
+        return;
+    }
 
     let mut all = EnumValues::new();
     kinds().for_each(|kind| schema_values(kind.name, kind, &mut all));

@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::bundle::records::Record;
-use crate::common::{build_file, 
-    EXAMPLES, StringMap, assert_file, build_bundle, bundle_of, edited, example, numbers,
+use crate::common::{
+    EXAMPLES, StringMap, assert_file, build_bundle, build_file, bundle_of, edited, example,
+    numbers, some,
 };
 
 use aic::Compilation;
@@ -244,7 +245,7 @@ fn removing_workload_removes_only_its_files() {
 
 #[test]
 fn every_pod_of_the_examples_has_a_host() {
-    for name in EXAMPLES {
+    for name in some(EXAMPLES, 4) {
         let c = compile(&root().join("examples").join(name), "cluster.aic");
         for (workload, pods) in c.design.workloads.iter().zip(&c.nodes.pods) {
             for shape in pods {
@@ -269,7 +270,7 @@ fn every_pod_of_the_examples_has_a_host() {
 #[test]
 fn example_work_counters_are_stable() {
     let mut counted = BTreeMap::new();
-    for name in EXAMPLES {
+    for name in some(EXAMPLES, 10) {
         let c = compile(&root().join("examples").join(name), "cluster.aic");
         assert!(c.counters.std_bytes <= 42_000, "{name}: {}", c.counters.std_bytes);
         let documents = aic::lower::lower(&c).documents();
@@ -329,7 +330,7 @@ fn reference_designs_have_no_errors() {
         ("org", "sites/oslo.aic"),
     ];
     let mut report = String::new();
-    for (dir, entry) in entries {
+    for (dir, entry) in some(entries, 16) {
         let c = compile(&designs.join(dir), entry);
         // The scale designs have no floor plan, so their racks stand in one row.
         let mut found = problems(&c);

@@ -2,7 +2,9 @@
 
 use aic::base::diagnostic::edits_of;
 
-use crate::common::{build_file, StringMap, build_bundle, checked, reported, with_edits, with_file};
+use crate::common::{
+    StringMap, build_bundle, build_file, checked, reported, some, with_edits, with_file,
+};
 
 fn office() -> StringMap {
     with_file(&StringMap::new(), "cluster.aic", include_str!("../designs/office/cluster.aic"))
@@ -29,12 +31,15 @@ fn is_blocked(files: &StringMap) -> bool {
 
 #[test]
 fn access_does_not_depend_on_the_kind_or_ports_of_the_caller() {
-    for (kind, fields) in [
-        ("service", ""),
-        ("service", ", port http { number = 80 }"),
-        ("service", ", reaches { internet = false }"),
-        ("batch", ""),
-    ] {
+    for (kind, fields) in some(
+        [
+            ("service", ""),
+            ("service", ", port http { number = 80 }"),
+            ("service", ", reaches { internet = false }"),
+            ("batch", ""),
+        ],
+        4,
+    ) {
         for (place, url, expected) in [
             ("pool = gpus", "http://embed.embed.svc:8000", false),
             ("pool = gpus", "http://chat.chat.svc:8000", true),

@@ -7,6 +7,7 @@ use aic::compare::Impact;
 use serde_json::{Value, json};
 
 use super::install_sim::install::charts;
+use crate::common::some;
 use crate::common::*;
 
 const KUSTOMIZATIONS: &str = "install/flux/kustomizations.yaml";
@@ -270,7 +271,7 @@ fn removing_a_workloads_unit_loses_no_data() {
 
 #[test]
 fn adopting_units_disturbs_nothing_and_leaving_them_needs_a_hand_over() {
-    for controller in CONTROLLERS {
+    for controller in some(CONTROLLERS, 5) {
         let new = design(controller, &[WEB, PREP]);
 
         let forward = compared(&locked(&new), &new);

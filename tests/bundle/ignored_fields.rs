@@ -10,7 +10,8 @@ use aic::syntax::ast::{Item, ItemKind};
 
 use super::combinations::generator::{self, Dice};
 use crate::common::{
-    EXAMPLES, StringMap, build_bundle, checked, example, is_nightly, project, site, with_file,
+    EXAMPLES, StringMap, build_bundle, checked, example, is_nightly, is_whole, project, site,
+    with_file,
 };
 use crate::review::field_sweep::candidates;
 
@@ -201,7 +202,7 @@ fn sweep(mut designs: Vec<(String, StringMap)>) {
     if !is_nightly() {
         dice.shuffle(&mut designs);
         designs.retain(|(_, files)| files["cluster.aic"].len() < 4000);
-        designs.truncate(2);
+        designs.truncate(if is_whole() { 2 } else { 1 });
     }
 
     let (mut counts, mut ignored) = (BTreeMap::<_, usize>::new(), Vec::new());

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::common::bundle::Bundle;
+use crate::common::some;
 use aic::lang::Options;
 use serde_json::Value;
 
 #[test]
 fn all_bundle_references_resolve() {
-    for example in crate::common::EXAMPLES {
+    for example in some(crate::common::EXAMPLES, 8) {
         let bundle = Bundle::build(example);
         // The pods of the add-ons example come from Helm charts.
         assert!(!bundle.pods().is_empty() || *example == "addons", "{example}");

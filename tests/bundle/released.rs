@@ -6,7 +6,7 @@ use aic::base::names::matches;
 use aic::compare::{Impact, Side, compare};
 use aic::project::Disk;
 
-use crate::common::{build_bundle, releases};
+use crate::common::{build_bundle, is_whole, releases, some};
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Correction {
@@ -36,7 +36,7 @@ fn corrections() -> Vec<Correction> {
 
 #[test]
 fn only_listed_corrections_disturb_a_locked_cluster() {
-    releases::RELEASES.into_iter().for_each(compare_with_release);
+    some(releases::RELEASES.into_iter().rev(), 3).into_iter().for_each(compare_with_release);
 }
 
 fn compare_with_release(release: &str) {
@@ -47,7 +47,7 @@ fn compare_with_release(release: &str) {
 
     let (designs, bundles) = (releases::designs(release), releases::bundles(release));
     assert_eq!(bundles.len(), std::fs::read_dir(&designs).unwrap().count());
-    for (design, old) in bundles {
+    for (design, old) in some(bundles, 6) {
         let mut old = old.clone();
         old.retain(|file, _| !file.starts_with(".aic-"));
 
@@ -77,7 +77,7 @@ fn compare_with_release(release: &str) {
     }
 
     assert!(unlisted.is_empty(), "add a default or list a correction: {unlisted:#?}");
-    assert!(unused.is_empty(), "these corrections change nothing: {unused:#?}");
+    assert!(unused.is_empty() || !is_whole(), "these corrections change nothing: {unused:#?}");
 }
 
 #[test]

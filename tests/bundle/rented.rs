@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::combinations::generator::Dice;
 use crate::common::{
     StringMap, aic, build_bundle, checked, commands, compared, documents, example, findings, items,
-    project, reported, site, with_edits, with_file,
+    project, reported, site, some, with_edits, with_file,
 };
 
 fn path(name: &str) -> String {
@@ -210,7 +210,7 @@ fn a_rollout_runs_only_files_of_its_bundle() {
     )
     .unwrap();
     let mut dice = Dice::new(7);
-    for files in designs {
+    for files in some(designs, 10) {
         let (text, old) = (&files["cluster.aic"], built(&files));
         let mut numbers =
             Vec::from_iter(number.captures_iter(text).map(|found| found.get(1).unwrap()));
@@ -257,13 +257,16 @@ fn stating_a_fact_removes_its_assumption() {
 
 #[test]
 fn an_import_keeps_the_stated_hardware_and_verify_agrees() {
-    for (input, facts) in [
-        ("amd.txt", &["gpu[2] : mi300x"][..]),
-        ("long-name.txt", &["gpu[1] : rtx_6000_ada"]),
-        ("two-models.txt", &["[1] : rtx_4090", "[1] : rtx_3060"]),
-        ("arm.txt", &["cores = 20, threads_per_core = 1, architecture = arm64"]),
-        ("cables.csv", &["nic lan_nic[1] : ethernet_1g", "leaf = switch_1g"]),
-    ] {
+    for (input, facts) in some(
+        [
+            ("amd.txt", &["gpu[2] : mi300x"][..]),
+            ("long-name.txt", &["gpu[1] : rtx_6000_ada"]),
+            ("two-models.txt", &["[1] : rtx_4090", "[1] : rtx_3060"]),
+            ("arm.txt", &["cores = 20, threads_per_core = 1, architecture = arm64"]),
+            ("cables.csv", &["nic lan_nic[1] : ethernet_1g", "leaf = switch_1g"]),
+        ],
+        6,
+    ) {
         let dir = tempfile::tempdir().unwrap();
         let (code, _, notes) = aic(dir.path(), &["import", &path(input), "-o", "out"]);
         assert_eq!(code, 0, "{notes}");

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::common::{build_bundle, checked, files_of, project, reported, site};
+use crate::common::{build_bundle, checked, files_of, project, reported, site, some};
 
 pub fn names() -> BTreeSet<String> {
     let entries = std::fs::read_dir("tests/sites").unwrap().map(Result::unwrap);
@@ -13,7 +13,7 @@ pub fn names() -> BTreeSet<String> {
 #[test]
 fn each_site_gets_the_values_of_its_source() {
     let mut faults = Vec::new();
-    for name in names() {
+    for name in some(names(), 20) {
         let bundle = build_bundle(&checked(&site(&name)));
         let expected = std::fs::read_to_string(format!("tests/sites/{name}/expected.txt")).unwrap();
 
@@ -32,7 +32,7 @@ fn each_site_gets_the_values_of_its_source() {
 #[test]
 fn the_faults_of_real_clusters_are_fixed_or_reported() {
     let mut faults = Vec::new();
-    for (name, text) in files_of("tests/data", "site-faults") {
+    for (name, text) in some(files_of("tests/data", "site-faults"), 8) {
         let c = checked(&project(&text));
         let (path, rest) = text.lines().next().unwrap()[3..].split_once(' ').unwrap();
         let holds = match path {

@@ -1,9 +1,9 @@
 //! Tests for small clusters and first-time use.
 
 use crate::bundle::enum_values::{Case, sources};
-use crate::common::{build_file, 
-    StringMap, aic, build_bundle, bundle_of, checked, example, reported, with_edits, with_file,
-    write_files,
+use crate::common::{
+    StringMap, aic, build_bundle, build_file, bundle_of, checked, example, reported, with_edits,
+    with_file, write_files,
 };
 use crate::language::diagnostics::assert_mentions;
 

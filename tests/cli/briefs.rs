@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::common::briefs::Brief;
 use crate::common::{
-    aic, checked, directory, edited, example, items, numbers, reported, sample, with_edits,
+    aic, checked, directory, edited, example, items, numbers, reported, sample, some, with_edits,
 };
 
 fn answer(name: &str) {
@@ -33,7 +33,9 @@ fn answer(name: &str) {
 #[test]
 fn each_brief_gets_an_answer_that_builds() {
     let slow = if crate::common::is_nightly() { &["b300", "mixed", "nfs"][..] } else { &[] };
-    ["xe9680", "l40s", "deepseek", "amd"].iter().chain(slow).for_each(|name| answer(name));
+    for name in some(["xe9680", "l40s", "deepseek", "amd"].iter().chain(slow), 4) {
+        answer(name);
+    }
 }
 
 #[test]
@@ -68,7 +70,7 @@ fn every_gpu_server_works_in_the_production_template() {
     let (template, servers) = (example("production"), gpu_servers());
     assert!(servers.len() > 30, "{servers:?}");
 
-    for server in servers {
+    for server in some(servers, 6) {
         let edits = [
             ("hgx_h100_8u", server.as_str()),
             ("job_hosts : Int = 8", "job_hosts : Int = 2"),

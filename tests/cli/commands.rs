@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::common::numbers;
+use crate::common::{numbers, some};
 
 fn aic(dir: &Path, arguments: &[&str]) -> (i32, String, String) {
     let out =
@@ -271,22 +271,25 @@ fn explain_search_matches_log_messages() {
         (code, out.split(' ').next().unwrap_or_default().to_owned())
     };
     // Real log lines include cluster-specific names, numbers and times.
-    for (line, code) in [
-        ("TopologyAffinityError", "AIC0704"),
-        (
-            "Warning  FailedScheduling  2m  default-scheduler  0/12 nodes are available: 12 \
+    for (line, code) in some(
+        [
+            ("TopologyAffinityError", "AIC0704"),
+            (
+                "Warning  FailedScheduling  2m  default-scheduler  0/12 nodes are available: 12 \
             Insufficient nvidia.com/gpu.",
-            "AIC1603",
-        ),
-        (
-            "Multi-Attach error for volume \"pvc-91aa\" Volume is already used by pod(s) train-0",
-            "AIC1201",
-        ),
-        (
-            "libibverbs: Warning: couldn't load driver; ibv_reg_mr failed: Cannot allocate memory",
-            "AIC1605",
-        ),
-    ] {
+                "AIC1603",
+            ),
+            (
+                "Multi-Attach error for volume \"pvc-91aa\" Volume is already used by pod(s) train-0",
+                "AIC1201",
+            ),
+            (
+                "libibverbs: Warning: couldn't load driver; ibv_reg_mr failed: Cannot allocate memory",
+                "AIC1605",
+            ),
+        ],
+        6,
+    ) {
         assert_eq!(first(line), (0, code.to_owned()), "{line}");
     }
     let (code, out, _) = aic(Path::new("."), &["explain", "--search", "qwertyuiop"]);

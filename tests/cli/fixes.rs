@@ -1,7 +1,7 @@
 //! `aic check --fix` never damages a design.
 
 use crate::bundle::combinations::generator;
-use crate::common::{aic, build_bundle, checked, directory, project};
+use crate::common::{aic, build_bundle, checked, directory, is_whole, project, some};
 
 const DESIGN: &str = r#"use std
 cluster lab { kubernetes = "1.36" }
@@ -61,12 +61,12 @@ fn safe_fixes_leave_the_bundle_unchanged() {
     };
 
     let mut with_edits = 0;
-    for design in (0..12).map(generator::design) {
+    for design in some((0..12).map(generator::design), 25) {
         let c = checked(&project(&design));
         if !c.has_errors() {
             with_edits += usize::from(c.diagnostics.iter().any(|own| !own.fixes.is_empty()));
             assert!(bundle(&fixed(&design, "--fix")) == bundle(&design), "{design}");
         }
     }
-    assert!(with_edits > 0);
+    assert!(with_edits > 0 || !is_whole());
 }

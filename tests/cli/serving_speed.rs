@@ -80,6 +80,7 @@ fn fit_and_capacity_give_the_same_estimate() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn throughput_agrees_with_published_runs() {
     let mut table = csv::ReaderBuilder::new()
         .comment(Some(b'#'))

@@ -36,6 +36,7 @@ fn settings(values: &[i64]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn step_times_agree_with_published_runs() {
     let mut table = Vec::new();
     let mut dense = Vec::new();
@@ -199,6 +200,7 @@ fn the_template_is_sized_as_published_clusters_are() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fixed_batch_gets_a_number_of_ranks_that_divides_it() {
     let design = template(&[("tokens = batch_tokens", "tokens = 4_194_304")]);
     let options = "--set tokens=150_000_000_000 --set gpu_racks=8 --minimize job_hosts";
@@ -206,6 +208,7 @@ fn a_fixed_batch_gets_a_number_of_ranks_that_divides_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_without_an_answer_names_the_obstacle() {
     let obstacles = |edits: &[(&str, &str)]| {
         capacity(&template(edits), "--set gpu_racks=8 --minimize job_hosts")["obstacles"]
@@ -228,6 +231,7 @@ proptest! {
     #![proptest_config(proptest_cases(1))]
 
     #[test]
+    #[ignore = "slow"]
     fn no_parameter_of_an_answer_can_be_lower(
         start in [1..4_i64, 0..2, 0..3, 1..5, 1..5],
         terabytes in 1..150,
@@ -277,6 +281,7 @@ fn a_rack_is_survived_only_if_the_hosts_are_spread() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn oversubscribed_leaves_limit_ceph() {
     let read = |ratio: &str| {
         let storage = format!("fabric storage : ethernet {{ oversubscription = {ratio}");
@@ -297,6 +302,7 @@ fn a_role_that_is_too_small_is_still_shown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_accepts_no_downgraded_error() {
     let design = include_str!("../data/downgraded.aic");
     let command = "capacity --minimize n --format json";

@@ -3,9 +3,13 @@
 use std::process::Command;
 
 use crate::common::releases::{self, RELEASES};
-use crate::common::{aic, directory, edited, write_files};
+use crate::common::{aic, directory, edited, some, write_files};
 
 const POOLS: &str = "build/kubernetes/rails/ippools.yaml";
+
+fn newest_first() -> Vec<&'static str> {
+    some(RELEASES.into_iter().rev(), RELEASES.len())
+}
 
 struct Project(tempfile::TempDir);
 
@@ -80,7 +84,7 @@ impl Project {
 
 #[test]
 fn a_locked_project_keeps_what_is_deployed() {
-    for release in RELEASES {
+    for release in newest_first() {
         let project = Project::released(release, "rke2");
         let before = project.deployed();
         let said = project.run("build --locked", true);
@@ -92,7 +96,7 @@ fn a_locked_project_keeps_what_is_deployed() {
 
 #[test]
 fn a_lost_lock_stops_the_build_until_it_is_restored() {
-    for release in RELEASES {
+    for release in newest_first() {
         let project = Project::released(release, "rke2");
         let (before, plan) = (project.deployed(), project.read("build/plan.json"));
         project.remove_lock();
@@ -106,7 +110,7 @@ fn a_lost_lock_stops_the_build_until_it_is_restored() {
 
 #[test]
 fn a_project_that_was_never_locked_gets_new_defaults_and_can_go_back() {
-    for release in RELEASES {
+    for release in newest_first() {
         let project = Project::released(release, "rke2");
         let before = project.deployed();
         project.remove_lock();
@@ -124,7 +128,7 @@ fn a_project_that_was_never_locked_gets_new_defaults_and_can_go_back() {
 
 #[test]
 fn upgrading_and_editing_at_once_gives_the_result_of_two_commits() {
-    for release in RELEASES {
+    for release in newest_first() {
         let [one, two] = [(); 2].map(|()| Project::released(release, "rke2"));
         two.run("build", true);
         two.edit("cluster.aic", "vfs = 1", "vfs = 2");

@@ -84,6 +84,7 @@ fn an_array_keeps_its_claims_when_its_indexes_become_names() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_job_gets_a_name_from_its_content_and_keeps_the_bundles_account() {
     let design = format!(
         "{LAB}param lr : String = \"1\"\nworkload train : training {{ queue = ann, replicas = 0, \

@@ -7,6 +7,7 @@ pub mod edits;
 pub mod recorded;
 pub mod releases;
 pub mod schemas;
+mod sweeps;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -16,6 +17,8 @@ use aic::Compilation;
 use aic::base::Severity;
 use aic::lang::Options;
 use proptest::test_runner::{Config as ProptestConfig, RngSeed};
+
+pub use sweeps::is_whole;
 
 /// File contents by file name.
 pub type StringMap = BTreeMap<String, String>;
@@ -144,9 +147,14 @@ pub fn is_nightly() -> bool {
     std::env::var("AIC_TESTS").is_ok_and(|when| when == "night")
 }
 
-/// Configures proptest with a fixed seed. The nightly run uses 500 times as many cases.
+/// Configures proptest with a fixed seed. Plain `cargo test` uses an eighth of the cases, and the
+/// nightly run 500 times as many.
 pub fn proptest_cases(cases: u32) -> ProptestConfig {
-    let cases = if is_nightly() { cases * 500 } else { cases };
+    let cases = match (is_nightly(), is_whole()) {
+        (true, _) => cases * 500,
+        (_, true) => cases,
+        _ => cases.div_ceil(8),
+    };
     ProptestConfig {
         cases,
         max_global_rejects: 1024.max(cases * 10),
@@ -156,10 +164,16 @@ pub fn proptest_cases(cases: u32) -> ProptestConfig {
     }
 }
 
-/// Returns every n-th trial, or all trials in the nightly run.
+/// Returns every n-th trial, or all trials in the nightly run. Plain `cargo test` takes a quarter
+/// of that sample.
 pub fn sample<T>(trials: Vec<T>, n: usize) -> Vec<T> {
     let n = if is_nightly() { 1 } else { n };
-    trials.into_iter().step_by(n).collect()
+    some(trials.into_iter().step_by(n), 4)
+}
+
+/// Returns every n-th trial in plain `cargo test`, and otherwise all of them.
+pub fn some<T>(trials: impl IntoIterator<Item = T>, n: usize) -> Vec<T> {
+    trials.into_iter().step_by(if is_whole() { 1 } else { n }).collect()
 }
 
 /// Replaces the first occurrence of `old`, ignoring differences in whitespace.

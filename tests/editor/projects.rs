@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use aic::lsp::{Server, uri_of};
 use serde_json::{Value, json};
 
-use crate::common::{StringMap, directory, edited, example, write_files};
+use crate::common::{StringMap, directory, edited, example, some, write_files};
 
 struct Workspace {
     server: Server,
@@ -358,19 +358,22 @@ fn devices_are_completed_and_hovers_describe_their_own_symbol() {
 #[test]
 fn a_session_reports_what_a_new_server_reports() {
     let mut session = Workspace::new(example("production"));
-    for (old, new) in [
-        ("", "\n"),
-        ("", "let late = 1\n"),
-        ("cpu        = sum(gpu_host.cpu.cores) - 8", "cpu = 960"),
-        ("use std", "use std\n\n\nlet early = sn2201"),
-        ("", "workload broken : batch {"),
-        ("workload broken : batch {", "queue other { gpus = 9000 }"),
-        ("power  = rack_power", "power = 4kW"),
-        ("power = 4kW", "power  = rack_power"),
-        (": gpu_server", ": dgx_h100"),
-        ("let early = sn2201", "let early = dgx_b200"),
-        ("cpu = 960", "cpu = 96"),
-    ] {
+    for (old, new) in some(
+        [
+            ("", "\n"),
+            ("", "let late = 1\n"),
+            ("cpu        = sum(gpu_host.cpu.cores) - 8", "cpu = 960"),
+            ("use std", "use std\n\n\nlet early = sn2201"),
+            ("", "workload broken : batch {"),
+            ("workload broken : batch {", "queue other { gpus = 9000 }"),
+            ("power  = rack_power", "power = 4kW"),
+            ("power = 4kW", "power  = rack_power"),
+            (": gpu_server", ": dgx_h100"),
+            ("let early = sn2201", "let early = dgx_b200"),
+            ("cpu = 960", "cpu = 96"),
+        ],
+        12,
+    ) {
         session.edit("cluster.aic", old, new);
         let mut fresh = Workspace::new(session.files.clone());
         fresh.edit("cluster.aic", "", "");

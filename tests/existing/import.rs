@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use aic::Compilation;
 use serde_json::{Value, json};
 
-use crate::common::{aic, assert_findings, bundle_of, checked, directory, example, findings};
+use crate::common::{aic, assert_findings, bundle_of, checked, directory, example, findings, some};
 
 fn node(name: &str, labels: &Value, gpus: u32) -> Value {
     json!({
@@ -93,7 +93,7 @@ fn nodes_of_the_examples_import_to_the_same_hosts_gpus_and_pools() {
     };
     let examples =
         std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/examples")).unwrap().flatten();
-    for entry in examples.filter(|entry| entry.path().join("cluster.aic").is_file()) {
+    for entry in some(examples.filter(|entry| entry.path().join("cluster.aic").is_file()), 30) {
         let name = entry.file_name().into_string().unwrap();
         let c = checked(&example(&name));
         let plan: Value = serde_json::from_str(&bundle_of(&name)["plan.json"]).unwrap();

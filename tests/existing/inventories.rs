@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use crate::common::{build_file, 
-    StringMap, aic, build_bundle, bundle_of, checked, example, proptest_cases, reported,
-    with_edits, with_file, write_files,
+use crate::common::{
+    StringMap, aic, build_bundle, build_file, bundle_of, checked, example, proptest_cases,
+    reported, some, with_edits, with_file, write_files,
 };
 use crate::topology::lock::locked;
 
@@ -189,6 +189,7 @@ fn large_cluster() -> StringMap {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_planted_errors_are_found_at_their_lines() {
     let mut texts = large_cluster();
     let c = checked(&texts);
@@ -276,12 +277,15 @@ fn cabled_atlas() -> StringMap {
 #[test]
 fn the_next_racks_take_free_ports_and_keep_them() {
     let mut texts = locked(&cabled_atlas());
-    for (old, new) in [
-        ("Int = 7", "Int = 8"),
-        ("Int = 8", "Int = 9"),
-        ("h100[4]", "h100[if index == 7 then 3 else 4]"),
-        ("Int = 9", "Int = 10"),
-    ] {
+    for (old, new) in some(
+        [
+            ("Int = 7", "Int = 8"),
+            ("Int = 8", "Int = 9"),
+            ("h100[4]", "h100[if index == 7 then 3 else 4]"),
+            ("Int = 9", "Int = 10"),
+        ],
+        12,
+    ) {
         let before = build_bundle(&checked(&texts));
         texts = with_edits(&texts, &[(old, new), (">= ", ">= 0 *")]);
         texts = locked(&texts);
@@ -302,9 +306,10 @@ fn the_next_racks_take_free_ports_and_keep_them() {
 
 #[test]
 fn example_fabrics_round_trip_through_cable_lists() {
-    for (fabric, field) in
-        [("compute", "leaf = qm9700"), ("data", "leaf = sn5610"), ("oob", "leaf = oob_switch")]
-    {
+    for (fabric, field) in some(
+        [("compute", "leaf = qm9700"), ("data", "leaf = sn5610"), ("oob", "leaf = oob_switch")],
+        5,
+    ) {
         assert_cabled_as_built(&example("atlas"), fabric, field);
     }
     assert_cabled_as_built(

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use aic::lang::Options;
 
-use crate::common::{project, with_file};
+use crate::common::{project, some, with_file};
 
 const TABLE: &str = "name,ten\nx,10\n";
 
@@ -181,7 +181,7 @@ fn expression(a: &str, operator: &str, b: &str) -> String {
 #[test]
 fn every_pair_of_types_gives_the_right_value_or_a_diagnostic() {
     let mut samples = Vec::new();
-    for (family, values) in SAMPLES {
+    for (family, values) in some(SAMPLES, 3) {
         samples.extend(values.iter().map(|&(source, rank)| Sample { source, family, rank }));
     }
     let files = with_file(&project(DESIGN), "t.csv", TABLE);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use crate::common::{proptest_cases, sample};
+use crate::common::{proptest_cases, sample, some};
 use aic::base::{Diagnostic, FileId, SourceMap};
 use aic::lang::Options;
 use proptest::prelude::*;
@@ -273,11 +273,14 @@ fn file_size_and_error_count_are_limited() {
         let (diagnostics, _) = compile(&text);
         (diagnostics.len(), diagnostics.into_iter().rfind(|d| d.code == "AIC0002").unwrap().message)
     };
-    for (text, expected, parts) in [
-        ("let a = 1\n".repeat(250_001), 1, &["250,000 declarations"][..]),
-        ("// x\n".repeat(1 << 20), 1, &["5 MiB", "4 MiB"][..]),
-        ("rack { = }\n".repeat(12_100), 12_001, &["12,000"][..]),
-    ] {
+    for (text, expected, parts) in some(
+        [
+            ("let a = 1\n".repeat(250_001), 1, &["250,000 declarations"][..]),
+            ("// x\n".repeat(1 << 20), 1, &["5 MiB", "4 MiB"][..]),
+            ("rack { = }\n".repeat(12_100), 12_001, &["12,000"][..]),
+        ],
+        25,
+    ) {
         let (count, message) = last(text);
         assert_eq!(count, expected, "{message}");
         assert_mentions(&message, parts);
@@ -328,7 +331,7 @@ fn any_pool_may_be_empty() {
     let pools =
         regex::Regex::new(r"(?s)\npool \w+\s*\{.*?\bhosts\s*=\s*([^\n,}]+?)\s*(?:,|\n|\}|//)")
             .unwrap();
-    for name in crate::common::EXAMPLES {
+    for name in some(crate::common::EXAMPLES, 12) {
         let sources = crate::common::example(name);
         let text = &sources["cluster.aic"];
         assert!(pools.is_match(text), "{name} has no pool");

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use crate::common::{is_nightly, sample};
+use crate::common::{is_nightly, sample, some};
 use aic::lang::Options;
 
 /// Returns the byte ranges of the words outside comments.
@@ -48,7 +48,7 @@ fn edits(text: &str) -> Vec<(String, String)> {
 fn an_edit_makes_two_messages_at_most() {
     let mut worst = Vec::new();
     // Only the nightly run tries all edits. Other runs try one in sixteen.
-    for example in ["ray", "inference", "atlas"] {
+    for example in some(["ray", "inference", "atlas"], 16) {
         let read = |name: &str| {
             std::fs::read_to_string(
                 Path::new(env!("CARGO_MANIFEST_DIR")).join("examples").join(example).join(name),

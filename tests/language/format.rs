@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::common::proptest_cases;
+use crate::common::{proptest_cases, some};
 use aic::format::format;
 use proptest::prelude::*;
 
@@ -56,7 +56,7 @@ fn repository_designs_are_formatted() {
 fn formatting_preserves_syntax_tree_and_comments() {
     let designs = designs();
     assert!(designs.len() > 20);
-    for (path, text) in designs {
+    for (path, text) in some(designs, 16) {
         let formatted = format(&text);
         assert!(tree(&formatted) == tree(&text), "{}", path.display());
         assert_eq!(comments(&formatted), comments(&text), "{}", path.display());

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 
 use aic::cli::render::human;
 
-use crate::common::{StringMap, checked};
+use crate::common::{StringMap, checked, is_whole, some};
 
 fn project(declarations: &str) -> StringMap {
     let design = format!("use std\ncluster c {{ kubernetes = \"1.36\" }}\n{declarations}\n");
@@ -21,7 +21,7 @@ fn project(declarations: &str) -> StringMap {
 #[test]
 fn each_mistake_gets_one_diagnostic() {
     let mut snapshot = String::new();
-    for mistake in include_str!("../data/language-mistakes.txt").split("\n\n") {
+    for mistake in some(include_str!("../data/language-mistakes.txt").split("\n\n"), 20) {
         let (heading, declarations) = mistake.split_once('\n').unwrap();
         let (code, title) = heading.split_once(": ").unwrap();
 
@@ -32,5 +32,7 @@ fn each_mistake_gets_one_diagnostic() {
         let printed = human(&c.diagnostics[0], &c.sources, false, true);
         writeln!(snapshot, "# {title}\n{printed}").unwrap();
     }
-    insta::assert_snapshot!("mistakes", snapshot);
+    if is_whole() {
+        insta::assert_snapshot!("mistakes", snapshot);
+    }
 }

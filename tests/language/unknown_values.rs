@@ -3,7 +3,9 @@
 use aic::base::Severity;
 use aic::schema::{KINDS, Models, Need, Repeat, Shape};
 
-use crate::common::{build_file, assert_findings, build_bundle, checked, project, reported};
+use crate::common::{
+    assert_findings, build_bundle, build_file, checked, is_whole, project, reported, some,
+};
 
 const DESIGN: &str = r#"use std
 cluster lab { kubernetes = "1.36" }
@@ -52,7 +54,9 @@ fn an_unknown_value_is_reported_in_every_field() {
     let mut silent = Vec::new();
     let mut count = 0;
     for shape in KINDS {
-        for text in declarations(shape, if shape.name == "control_plane" { "" } else { " own" }) {
+        for text in
+            some(declarations(shape, if shape.name == "control_plane" { "" } else { " own" }), 40)
+        {
             let files = project(&format!("use std\nhost nas : server_2u\n{text}\n"));
             let found = aic::compile(&files, "cluster.aic", Default::default()).diagnostics;
             if found.iter().all(|own| own.code != "AIC0123") {
@@ -61,7 +65,11 @@ fn an_unknown_value_is_reported_in_every_field() {
             count += 1;
         }
     }
-    assert!(silent.is_empty() && count > 500, "of {count} fields:\n{}", silent.join("\n"));
+    assert!(
+        silent.is_empty() && (count > 500 || !is_whole()),
+        "of {count} fields:\n{}",
+        silent.join("\n")
+    );
 }
 
 #[test]

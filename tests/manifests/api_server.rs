@@ -8,7 +8,7 @@ use aic::openapi::{Fault, is_custom};
 use serde_json::{Value, json};
 
 use crate::common::schemas::{folder, load_crds, yaml_files};
-use crate::common::{StringMap, aic, checked, example, reported, with_file, write_files};
+use crate::common::{StringMap, aic, checked, example, reported, some, with_file, write_files};
 use crate::language::diagnostics::assert_mentions;
 
 /// Returns the design with one manifest file added.
@@ -62,7 +62,7 @@ fn rejected(objects: &[(Value, Value)]) -> Vec<bool> {
 
 #[test]
 fn validation_matches_api_server_verdicts() {
-    let all = verdicts();
+    let all = some(verdicts(), 25);
     let actual =
         parallel::each(&all.chunks(100).collect::<Vec<_>>(), 2, |part| rejected(part)).concat();
     let is_wrong = |(actual, line): &(&bool, &Value)| {
@@ -118,7 +118,7 @@ fn correct_files_raise_nothing() {
     }
     assert!(pairs.len() >= 90);
     let read = |path: &Path| std::fs::read_to_string(path).unwrap();
-    let raised = parallel::each(&pairs, 2, |(design, file)| {
+    let raised = parallel::each(&some(pairs, 20), 2, |(design, file)| {
         let c = checked(&with_manifest(&read(design), &read(file)));
         // Some advice also applies to valid files: tensor ranks lack NVLink, an object has no
         // schema, and /dev/shm outlives a crash. The designs have no metrics-server, and no
@@ -161,6 +161,7 @@ fn custom_kind_is_validated_only_with_its_crd() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn document_count_and_alias_expansion_are_limited() {
     let anchors: String = (1..30).map(|n| format!("a{n}: &a{n} [*a{0}, *a{0}]\n", n - 1)).collect();
     for (text, expected) in

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::bundle::combinations::generator;
 use crate::common::{
     EXAMPLES, StringMap, aic, assert_findings, checked, compared, directory, example, is_nightly,
-    items, project, reported, sample, with_file, write_files,
+    items, project, reported, sample, some, with_file, write_files,
 };
 
 const CLUSTER: &str = r#"use std
@@ -75,7 +75,7 @@ fn a_pod_gets_the_same_rules_from_every_origin() {
 
     let pods = faulty_pods();
     assert!(pods.len() > 100);
-    let verdicts = parallel::each(&sample(pods, 4), 2, |pod| {
+    let verdicts = parallel::each(&some(sample(pods, 4), 4), 2, |pod| {
         let patch = json!([{ "op": "replace", "path": "/spec/template/spec", "value": pod }]);
         let mut object = generated[0].clone();
         object["spec"]["template"]["spec"] = pod.clone();
@@ -109,7 +109,7 @@ fn the_rules_refuse_the_patches_that_an_api_server_refused() {
     let record: Value = serde_json::from_str(include_str!("../data/patch-verdicts.json")).unwrap();
     assert_eq!(items(&record["cases"]).len(), 100);
 
-    let wrong = parallel::each(items(&record["cases"]), 2, |case| {
+    let wrong = parallel::each(&some(items(&record["cases"]), 12), 2, |case| {
         let text = record["designs"][case["design"].as_str().unwrap()].as_str().unwrap();
         let c = checked(&with_file(&project(text), "patch.yaml", case["patch"].to_string()));
         let refuses = c.diagnostics.iter().any(|own| {

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use crate::common::some;
 use aic::base::Severity;
 use aic::lang::Options;
 use aic::lower::manifests::examine;
@@ -42,7 +43,7 @@ fn files() -> Vec<(String, String)> {
 #[test]
 fn each_error_is_reported_at_its_line() {
     let mut failures = Vec::new();
-    for (name, text) in files() {
+    for (name, text) in some(files(), 12) {
         let expected: BTreeSet<(usize, String)> = text
             .lines()
             .enumerate()
@@ -98,7 +99,7 @@ fn build(declaration: &str, name: &str, text: &str) -> BTreeMap<String, String> 
 #[test]
 fn valid_manifests_are_copied_unchanged() {
     let added = regex::Regex::new(r#"namespace: "own",?\s*"#).unwrap();
-    for (name, text) in files().into_iter().filter(|(name, _)| name.starts_with("good-")) {
+    for (name, text) in some(files().into_iter().filter(|(name, _)| name.starts_with("good-")), 4) {
         let files = build(&format!("workload own : manifest {{ file = {name:?} }}"), &name, &text);
         // Beside objects of other namespaces, an object without one gets that of the workload.
         let copy = &files[&format!("kubernetes/workloads/own/{name}")];

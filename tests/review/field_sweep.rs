@@ -7,7 +7,7 @@ use aic::schema::{Field, Models, Need, Shape, Type};
 use aic::syntax::ast::{Block, Item, ItemKind};
 
 use crate::common::{
-    EXAMPLES, StringMap, build_bundle, checked, example, is_nightly, with_edits, with_file,
+    EXAMPLES, StringMap, build_bundle, checked, example, is_nightly, some, with_edits, with_file,
 };
 
 /// Where one field can be set in a design. `design` is the text before and after the value.
@@ -264,6 +264,7 @@ fn set(slot: &Slot, value: String, (files, old, reported): &Base) -> Option<Outc
 /// The snapshots list the edits that have an unknown impact or no effect. The nightly run changes
 /// every field, and other runs change about one in thirty.
 #[test]
+#[ignore = "slow"]
 fn field_changes_have_rollout_steps_and_no_new_gaps() {
     let mut designs: Vec<StringMap> = EXAMPLES.iter().map(|name| example(name)).collect();
     designs.extend(
@@ -326,7 +327,7 @@ fn field_changes_have_rollout_steps_and_no_new_gaps() {
 fn everyday_edits_have_a_known_impact() {
     let service = "workload extra : service { image = \"example.com/a:1\", cpu = 2, memory = 1GiB, \
         gpus = 1, pool = POOL, port http { number = 80 } }";
-    for name in ["starter", "workstations", "talos", "cloud"] {
+    for name in some(["starter", "workstations", "talos", "cloud"], 12) {
         let files = example(name);
         let c = checked(&files);
         let pool = &c.design.pools.iter().find(|pool| pool.gpu.is_some()).unwrap().name;
@@ -355,12 +356,15 @@ fn everyday_edits_have_a_known_impact() {
 
 #[test]
 fn version_changes_are_reported_on_every_distribution() {
-    for (name, command) in [
-        ("starter", "aic-kubeadm upgrade v1.36.4 apply"),
-        ("workstations", "aic-rancher upgrade k3s server v1.36.4+k3s1"),
-        ("talos", "upgrade-k8s"),
-        ("cloud", "eksctl upgrade cluster"),
-    ] {
+    for (name, command) in some(
+        [
+            ("starter", "aic-kubeadm upgrade v1.36.4 apply"),
+            ("workstations", "aic-rancher upgrade k3s server v1.36.4+k3s1"),
+            ("talos", "upgrade-k8s"),
+            ("cloud", "eksctl upgrade cluster"),
+        ],
+        4,
+    ) {
         let files = example(name);
         let current = format!("\"{}\"", checked(&files).design.cluster.kubernetes);
         let [a, b, c] = ["\"1.34\"", "\"1.35\"", "\"1.36\""]
@@ -467,7 +471,7 @@ fn add_on_changes_have_the_same_impact_with_every_installer() {
             ],
         )))
     };
-    for gitops in ["none", "flux", "argocd"] {
+    for gitops in some(["none", "flux", "argocd"], 6) {
         assert_eq!(
             diff(&bundle(gitops, "cilium"), &bundle(gitops, "calico")).worst(),
             Impact::Rebuild,

@@ -3,7 +3,7 @@
 use aic::compare::Impact;
 
 use super::field_sweep::diff;
-use crate::common::{StringMap, aic, build_bundle, checked, directory, edited, reported};
+use crate::common::{StringMap, aic, build_bundle, checked, directory, edited, reported, some};
 
 const DESIGN: &str = r#"use std
 cluster lab { kubernetes = "1.36", gitops = none }
@@ -71,7 +71,7 @@ fn assert_stops(gitops: &str, edits: &[(&str, &str, &str)]) {
 
 #[test]
 fn releases_are_judged_alike_for_every_installer() {
-    for gitops in ["none", "flux", "argocd"] {
+    for gitops in some(["none", "flux", "argocd"], 16) {
         let destructive = [
             ("enabled = true", "enabled = false", "what the chart does with this value"),
             ("\"replicaCount\" = 2", "\"replicaCount\" = 0", "what the chart does with this value"),
@@ -154,7 +154,7 @@ fn a_damaged_table_is_an_error() {
     let dir = directory(&[("cluster.aic", DESIGN), ("a.py", "")]);
     let run = |arguments: &[&str]| aic(dir.path(), arguments);
     assert_eq!((run(&["build"]).0, run(&["build", "-o", "good"]).0), (0, 0));
-    for file in ["network/cables.csv", "network/addresses.csv"] {
+    for file in some(["network/cables.csv", "network/addresses.csv"], 6) {
         let path = dir.path().join("build").join(file);
         let text = std::fs::read_to_string(&path).unwrap();
         let header = text.lines().next().unwrap();
@@ -212,24 +212,27 @@ fn values_that_stop_a_service_or_hide_its_data_are_judged() {
     let old = bundle(&design);
     let os = |body: &str| format!("hosts = app, os {{ {body} }} }}\nstorage");
     let pool = "hosts = app }\nstorage";
-    for (from, to, is_gated) in [
-        ("16.4", "17.2", true),
-        ("16.4", "16.2", true),
-        ("16.4", "16.6", false),
-        ("16.4", "16.4-alpine", true),
-        // The review does not check what a program or the kernel does with its settings.
-        ("/home/a", "/home/b", false),
-        ("UTC", "CET", false),
-        ("path = \"/home\"", "path = \"/home\", read_only = true", true),
-        ("[\"shop\"]", "[\"other\"]", true),
-        ("[\"shop\"]", "[\"shop\", \"other\"]", false),
-        ("memory = 1GiB", "memory = 64MiB", false),
-        ("memory = 1GiB", "memory = 512MiB", false),
-        (pool, &os("sysctls { \"net.ipv4.ip_forward\" = \"0\" }"), false),
-        (pool, &os("sysctls { \"net.core.somaxconn\" = \"8192\" }"), false),
-        (pool, &os("kernel_args = [\"module_blacklist=iscsi_tcp\"]"), false),
-        ("\"replicaCount\" = 2", "\"replicaCount\" = 2, metrics { enabled = true }", false),
-    ] {
+    for (from, to, is_gated) in some(
+        [
+            ("16.4", "17.2", true),
+            ("16.4", "16.2", true),
+            ("16.4", "16.6", false),
+            ("16.4", "16.4-alpine", true),
+            // The review does not check what a program or the kernel does with its settings.
+            ("/home/a", "/home/b", false),
+            ("UTC", "CET", false),
+            ("path = \"/home\"", "path = \"/home\", read_only = true", true),
+            ("[\"shop\"]", "[\"other\"]", true),
+            ("[\"shop\"]", "[\"shop\", \"other\"]", false),
+            ("memory = 1GiB", "memory = 64MiB", false),
+            ("memory = 1GiB", "memory = 512MiB", false),
+            (pool, &os("sysctls { \"net.ipv4.ip_forward\" = \"0\" }"), false),
+            (pool, &os("sysctls { \"net.core.somaxconn\" = \"8192\" }"), false),
+            (pool, &os("kernel_args = [\"module_blacklist=iscsi_tcp\"]"), false),
+            ("\"replicaCount\" = 2", "\"replicaCount\" = 2, metrics { enabled = true }", false),
+        ],
+        5,
+    ) {
         let found = failures(&diff(&old, &bundle(&design.replace(from, to))));
         assert!(design.contains(from) && found.is_empty() != is_gated, "{to}: {found:?}");
     }

@@ -436,6 +436,7 @@ fn review_comment_is_posted_then_updated() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pull_request_is_reviewed() {
     let project = Project::new();
     let lab = project.lab();

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::common::{
-    Cache, EXAMPLES, StringMap, bundle_of, edited, example, proptest_cases, sample,
+    Cache, EXAMPLES, StringMap, bundle_of, edited, example, proptest_cases, sample, some,
 };
 use aic::compare::fields::{Field, Path, Step};
 use aic::compare::objects::Objects;
@@ -238,7 +238,7 @@ fn changed_bundle((name, base, edits, ..): &Pair) -> &'static StringMap {
 fn edits_report_expected_impact() {
     let mut seen: BTreeMap<Impact, usize> = BTreeMap::new();
     let mut failures = Vec::new();
-    for pair in &PAIRS {
+    for pair in some(&PAIRS, 30) {
         let (name, base, _, forward, back) = pair;
         let (old, new) = (bundle_of(base), changed_bundle(pair));
         for (direction, old, new, expected) in

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::field_sweep::diff;
 use super::gate::failures;
 use crate::common::*;
+use crate::common::{is_whole, some};
 
 fn design(name: &str) -> StringMap {
     let files = std::fs::read_dir(format!("tests/data/review/{name}")).unwrap().map(Result::unwrap);
@@ -30,7 +31,7 @@ fn after(files: &StringMap, edits: &Value) -> StringMap {
 #[test]
 fn losses_stop_and_everyday_changes_pass() {
     let mut wrong = Vec::new();
-    for line in include_str!("../data/review/cases.jsonl").lines() {
+    for line in some(include_str!("../data/review/cases.jsonl").lines(), 60) {
         let case: Value = serde_json::from_str(line).unwrap();
         let old = after(&design(case["design"].as_str().unwrap()), &case["setup"]);
         let [old, new] =
@@ -53,6 +54,7 @@ fn losses_stop_and_everyday_changes_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_line_accepts_one_loss_in_the_change_that_adds_it() {
     let dir = directory(&[]);
     let old = design("university");
@@ -79,6 +81,7 @@ fn a_line_accepts_one_loss_in_the_change_that_adds_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn renumbering_fails_the_review_and_warns_in_a_build() {
     let dir = directory(&[]);
     write_files(dir.path(), &design("lab"));
@@ -131,7 +134,7 @@ fn an_unreadable_record_of_the_previous_addresses_is_not_checked() {
         ("network", "network/addresses.csv", Some(b"See the wiki.\n".as_slice())),
         ("network", "network/addresses.csv", None),
     ];
-    for (part, file, content) in cases {
+    for (part, file, content) in some(cases, 25) {
         let dir = directory(&[]);
         write_files(dir.path(), &design("lab"));
         let (code, _, first) = aic(dir.path(), &["build", "--only", part]);
@@ -155,7 +158,9 @@ fn no_lock_is_made_from_a_damaged_bundle() {
     write_files(dir.path(), &design("lab"));
     assert_eq!(aic(dir.path(), &["build"]).0, 0);
 
-    for file in ["build/plan.json", "build/network/addresses.csv", "build/network/cables.csv"] {
+    for file in
+        some(["build/plan.json", "build/network/addresses.csv", "build/network/cables.csv"], 8)
+    {
         let path = dir.path().join(file);
         let intact = std::fs::read(&path).unwrap();
 
@@ -211,6 +216,7 @@ fn no_lock_is_made_from_a_damaged_switch_configuration() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_build_says_that_a_damaged_table_was_not_checked() {
     let dir = directory(&[]);
     write_files(dir.path(), &design("lab"));
@@ -321,7 +327,7 @@ fn every_field_changes_a_fact_or_is_outside_the_promise() {
 
     // Each kind is swept in the first bundle that has it.
     let lab = build_bundle(&checked(&design("lab")));
-    let mut examples = Vec::from_iter(EXAMPLES.iter().map(|name| bundle_of(name)));
+    let mut examples = Vec::from_iter(some(EXAMPLES, 12).into_iter().map(|name| bundle_of(name)));
     examples.sort_by_key(|bundle| bundle["plan.json"].len());
 
     let (mut kinds, mut swept, mut unnoticed) = (BTreeSet::new(), 0, Vec::new());
@@ -334,13 +340,17 @@ fn every_field_changes_a_fact_or_is_outside_the_promise() {
         let mut fields = fields_of_new_kinds(&bundle, &mut kinds);
         fields.retain(|name, _| !outside.is_match(name));
         swept += fields.len();
-        for (name, places) in fields {
+        for (name, places) in some(fields, 30) {
             if !places.iter().rev().take(12).any(|place| is_noticed(&bundle, place)) {
                 unnoticed.push(name);
             }
         }
     }
-    assert!(swept > 80 && unnoticed.is_empty(), "{}", unnoticed.join("\n"));
+    assert!(
+        swept > if is_whole() { 80 } else { 0 } && unnoticed.is_empty(),
+        "{}",
+        unnoticed.join("\n")
+    );
 }
 
 /// The places of each field of the kinds that are not in `known`. Adds these kinds to it.

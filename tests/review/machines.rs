@@ -1,6 +1,6 @@
 //! Rollouts that change machines, and the order of their steps.
 
-use crate::common::{commands, compared, edited, project, with_edits};
+use crate::common::{commands, compared, edited, project, some, with_edits};
 
 const DESIGN: &str = include_str!("../data/year.aic");
 
@@ -41,10 +41,13 @@ fn only_the_pool_with_the_new_driver_is_drained() {
 
 #[test]
 fn parts_and_positions_change_while_a_machine_is_drained() {
-    for (body, work) in [
-        ("gpu = h100_pcie", "4 × l40s becomes 4 × h100_pcie"),
-        ("position = 20U + index * 2U", "becomes unit 20"),
-    ] {
+    for (body, work) in some(
+        [
+            ("gpu = h100_pcie", "4 × l40s becomes 4 × h100_pcie"),
+            ("position = 20U + index * 2U", "becomes unit 20"),
+        ],
+        3,
+    ) {
         let steps = plan(DESIGN, &[("l40s_2u", &format!("l40s_2u {{ {body} }}"))]);
         assert_order(&steps, &["drain b-old-0", work, "uncordon b-old-0", "aic verify"]);
     }

@@ -41,6 +41,7 @@ pub fn edit(file: &Path, old: &str, new: &str) {
 pub const COMMIT: &str = "git init -q -b main; git add -A; git commit -qm one";
 
 #[test]
+#[ignore = "slow"]
 fn the_comment_has_one_verdict_for_every_site_test_and_bundle() {
     let repository = directory(&[]);
     let project = repository.path().join("infra");
@@ -80,6 +81,7 @@ fn the_comment_has_one_verdict_for_every_site_test_and_bundle() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_comment_of_many_sites_fits() {
     let variables: String =
         (0..19).map(|i| format!("\"V{i}\" = \"@{}\"\n", "x".repeat(390))).collect();

@@ -1,7 +1,7 @@
 //! A Git revision behaves as its checkout does.
 
 use super::pull_requests::{COMMIT, run, sh};
-use crate::common::{StringMap, directory, example, write_files};
+use crate::common::{StringMap, directory, example, some, write_files};
 
 const DESIGN: &str = include_str!("../data/year.aic");
 
@@ -36,12 +36,15 @@ fn links_and_submodules_have_the_content_of_their_revision() {
         "(cd ../other; {COMMIT}); git -c protocol.file.allow=always \
         submodule -q add \"$PWD/../other\" site/in"
     );
-    for setup in [
-        "cp -r ../other common; ln -s ../common site/in",
-        "cp -r ../other common; ln -s \"$(pwd -P)/common\" site/in",
-        "cp -r ../other common; mkdir site/in; ln -s ../../common/values.yaml site/in",
-        &submodule,
-    ] {
+    for setup in some(
+        [
+            "cp -r ../other common; ln -s ../common site/in",
+            "cp -r ../other common; ln -s \"$(pwd -P)/common\" site/in",
+            "cp -r ../other common; mkdir site/in; ln -s ../../common/values.yaml site/in",
+            &submodule,
+        ],
+        10,
+    ) {
         let root = with_values(setup);
         let site = root.path().join("repository/site");
         assert_eq!(run(&site, "aic diff"), "no difference\n", "{setup}");
@@ -60,6 +63,7 @@ fn a_link_out_of_the_repository_is_refused_in_a_revision_too() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_committed_bundle_is_compared_instead_of_its_design() {
     let built = DESIGN.replace("rdma : sriov", "rdma : sriov, os { kernel_args = \"quiet\" }");
     let project = directory(&[("cluster.aic", &built), ("later", DESIGN)]);

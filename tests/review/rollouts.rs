@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::field_sweep::diff;
 use crate::common::{
     EXAMPLES, StringMap, aic, build_bundle, bundle_of, checked, directory, edited, example,
-    is_nightly, reported, with_file, write_files,
+    is_nightly, reported, some, with_file, write_files,
 };
 use crate::topology::lock::locked;
 
@@ -324,7 +324,7 @@ fn changes() -> Vec<[StringMap; 2]> {
 
 #[test]
 fn every_host_and_path_exists_at_its_step_and_etcd_keeps_its_quorum() {
-    for [old, new] in changes() {
+    for [old, new] in some(changes(), 16) {
         assert_can_be_followed(&bundle(&old), &bundle(&new));
     }
 }

@@ -6,8 +6,8 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use crate::common::{
-    StringMap, aic, build_bundle, checked, directory, items, project, proptest_cases, with_file,
-    write_files,
+    StringMap, aic, build_bundle, checked, directory, items, project, proptest_cases, some,
+    with_file, write_files,
 };
 
 const DESIGN: &str = include_str!("../data/manifest/cluster.aic");
@@ -143,7 +143,7 @@ fn a_json_manifest_is_installed() {
 /// `aic diff` of version 0.6.0 printed the recorded lines.
 #[test]
 fn stored_acceptances_still_match() {
-    for case in include_str!("../data/manifest/accepted-0.6.0.txt").split("## ").skip(1) {
+    for case in some(include_str!("../data/manifest/accepted-0.6.0.txt").split("## ").skip(1), 12) {
         let (edit, lines) = case.split_once('\n').unwrap();
         let (old, new) = edit.split_once(" => ").unwrap();
 

@@ -36,6 +36,7 @@ const EDITS: [[&str; 3]; 6] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn two_pull_requests_go_through_review_merge_and_rollout() {
     let project = team("aic lock; aic build");
     let dir = project.path();
@@ -67,6 +68,7 @@ fn two_pull_requests_go_through_review_merge_and_rollout() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn independent_edits_conflict_in_no_checksum_or_position() {
     let project = team("aic lock; aic build");
     let mut edits = EDITS.to_vec();
@@ -85,6 +87,7 @@ fn independent_edits_conflict_in_no_checksum_or_position() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_comment_names_the_change_and_each_fact_once() {
     let project = team("true");
     let dir = project.path();

@@ -5,7 +5,9 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::pull_requests::{COMMIT, edit, run, sh};
-use crate::common::{StringMap, aic, directory, edited, is_nightly, items, project, write_files};
+use crate::common::{
+    StringMap, aic, directory, edited, is_nightly, items, project, some, write_files,
+};
 
 const DESIGN: &str = include_str!("../data/year.aic");
 const ACCEPT: &str = "aic diff 2>&1 | sed -n 's/# REASON$/# agreed/p' >> aic.accept";
@@ -61,6 +63,7 @@ fn change(project: &Path, old: &str, new: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_forms_list_the_losses_in_one_order() {
     let new = edited(&edited(DESIGN, "auth = keys", "auth = own"), "20GB", "10GB");
     let losses = crate::common::compared(&project(DESIGN), &project(&new)).losses;
@@ -70,6 +73,7 @@ fn all_forms_list_the_losses_in_one_order() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_script_asks_only_for_a_loss_that_is_not_accepted() {
     let root = deployed();
     change(root.path(), "auth = keys", "auth = own");
@@ -92,6 +96,7 @@ fn the_script_asks_only_for_a_loss_that_is_not_accepted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_line_covers_no_larger_loss_and_is_reported_if_unused() {
     let root = deployed();
     change(root.path(), "auth = keys", "auth = keys, secret = \"other\"");
@@ -107,7 +112,8 @@ fn a_line_covers_no_larger_loss_and_is_reported_if_unused() {
 
 #[test]
 fn the_host_that_was_merged_later_moves_and_the_repair_can_pass() {
-    for [first, second, later] in [["gpu", "old", "b.old[2]"], ["old", "gpu", "a.gpu[2]"]] {
+    for [first, second, later] in some([["gpu", "old", "b.old[2]"], ["old", "gpu", "a.gpu[2]"]], 16)
+    {
         let root = deployed();
         for name in [first, second] {
             run(root.path(), &format!("git checkout -qb {name} main"));
@@ -129,6 +135,7 @@ fn the_host_that_was_merged_later_moves_and_the_repair_can_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stale_or_deleted_lock_file_is_reported() {
     let root = deployed();
     assert!(!run(root.path(), "aic review").contains("lock file"));
@@ -141,6 +148,7 @@ fn a_stale_or_deleted_lock_file_is_reported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_output_shows_a_password() {
     let root = deployed();
     change(

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use aic::compare::{Side, compare};
 use aic::versions::CHARTS;
 
-use crate::common::{EXAMPLES, StringMap, build_bundle, bundle_of, checked, commands, example};
+use crate::common::{
+    EXAMPLES, StringMap, build_bundle, bundle_of, checked, commands, example, is_whole, some,
+};
 
 /// Whether a change from `edit(bundle)` to the bundle shows `earlier` and has a command.
 fn is_rolled_out(bundle: &StringMap, earlier: &str, edit: impl Fn(&str) -> String) -> bool {
@@ -33,7 +35,7 @@ fn with_installer(name: &str, installer: &str) -> StringMap {
 #[test]
 fn every_chart_is_compared_under_every_installer() {
     let (mut seen, mut missed) = (BTreeSet::new(), Vec::new());
-    for name in EXAMPLES.iter().rev() {
+    for name in some(EXAMPLES.iter().rev(), 23) {
         let readme = bundle_of(name).get("install/README.md").map_or("", String::as_str);
         let mut charts = CHARTS.to_vec();
         charts.retain(|chart| {
@@ -62,14 +64,14 @@ fn every_chart_is_compared_under_every_installer() {
         }
     }
     assert!(missed.is_empty(), "{missed:#?}");
-    assert!(seen.len() >= 25, "{seen:?}");
+    assert!(seen.len() >= if is_whole() { 25 } else { 1 }, "{seen:?}");
 }
 
 #[test]
 fn every_installed_image_is_compared() {
     let pattern = regex::Regex::new(r#"image: "?([\w./-]+:[\w.-]+)"#).unwrap();
     let (mut seen, mut missed) = (BTreeSet::new(), Vec::new());
-    for name in EXAMPLES.iter().rev() {
+    for name in some(EXAMPLES.iter().rev(), 6) {
         let bundle = bundle_of(name);
         // Acceptance tests and job templates run on demand, so they have no rollout.
         let installed = bundle.iter().filter(|(path, _)| {
@@ -88,5 +90,5 @@ fn every_installed_image_is_compared() {
         }
     }
     assert!(missed.is_empty(), "{missed:#?}");
-    assert!(seen.len() >= 10, "{seen:?}");
+    assert!(seen.len() >= if is_whole() { 10 } else { 1 }, "{seen:?}");
 }

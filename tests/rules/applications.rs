@@ -2,8 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::common::{build_file, 
-    aic, assert_findings, build_bundle, checked, directory, documents, project, reported,
+use crate::common::{
+    aic, assert_findings, build_bundle, build_file, checked, directory, documents, project,
+    reported,
 };
 
 const BASE: &str = r#"use std

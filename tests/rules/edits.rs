@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::pages::examples;
 use crate::common::edits::{apply, compile, try_every_edit};
-use crate::common::{StringMap, aic, build_bundle, directory, example, reported, with_edits};
+use crate::common::{StringMap, aic, build_bundle, directory, example, reported, some, with_edits};
 
 fn draft(name: &str) -> StringMap {
     [("cluster.aic".into(), std::fs::read_to_string(format!("tests/data/drafts/{name}")).unwrap())]
@@ -27,7 +27,7 @@ fn the_edits_of_rule_pages_work() {
 #[test]
 fn every_seeded_mistake_is_reported_and_its_edits_work() {
     let mut faults = Vec::new();
-    for line in include_str!("../data/drafts/mistakes.jsonl").lines() {
+    for line in some(include_str!("../data/drafts/mistakes.jsonl").lines(), 30) {
         let case: Value = serde_json::from_str(line).unwrap();
         let mut files = draft(case["design"].as_str().unwrap());
         let known = reported(&compile(&files));
@@ -87,7 +87,7 @@ const BY_HAND: &[(&str, &[(&str, &str)])] = &[
 #[test]
 fn first_drafts_reach_a_clean_build_by_following_the_help() {
     let mut steps = Vec::new();
-    for name in ["b300", "essay", "h100-512", "roce", "university"] {
+    for name in some(["b300", "essay", "h100-512", "roce", "university"], 30) {
         let mut files = draft(&format!("first/{name}.aic"));
         for round in 0.. {
             let c = compile(&files);
@@ -207,13 +207,16 @@ fn a_faulty_product_causes_no_errors_in_its_users() {
 
 #[test]
 fn suggestions_for_queues_requests_and_racks_need_one_step() {
-    for edits in [
-        &[("cpu = sum(gpu_host.cpu.cores) - 8", "cpu = 960")][..],
-        &[("memory = gpu_host.memory / 2", "memory = 4TiB")],
-        &[("rack_power column = index", "10kW, column = index")],
-        &[("nodes      = job_hosts", "nodes = job_hosts, pool = gpus")],
-        &[("{ replicas = 3 }", "{ replicas = 1 }")],
-    ] {
+    for edits in some(
+        [
+            &[("cpu = sum(gpu_host.cpu.cores) - 8", "cpu = 960")][..],
+            &[("memory = gpu_host.memory / 2", "memory = 4TiB")],
+            &[("rack_power column = index", "10kW, column = index")],
+            &[("nodes      = job_hosts", "nodes = job_hosts, pool = gpus")],
+            &[("{ replicas = 3 }", "{ replicas = 1 }")],
+        ],
+        4,
+    ) {
         let files = with_edits(&example("production"), edits);
         let c = compile(&files);
         let found = c.diagnostics.iter().find(|own| own.severity > Severity::Advice).unwrap();

@@ -22,6 +22,7 @@ fn children(schema: &'static Value, step: &str) -> Vec<&'static Value> {
 
 /// The snapshot lists the paths into documents that have no embedded schema.
 #[test]
+#[ignore = "slow"]
 fn paths_without_a_schema() {
     let mut pending: Vec<&Value> =
         table().kinds().map(|(_, kind)| table().resolved(kind.schema)).collect();

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Command;
 
-use crate::common::example;
+use crate::common::{example, some};
 use aic::lang::Options;
 use aic::lsp::Server;
 use aic::rules::levels::Levels;
@@ -104,7 +104,7 @@ fn check_with_lsp(folder: &Path) -> Diagnostics {
 fn library_cli_and_lsp_report_same_diagnostics() {
     let cases = load_cases();
     assert_eq!(cases.len(), 10);
-    for (description, files, expected) in cases {
+    for (description, files, expected) in some(cases, 8) {
         let folder = tempfile::tempdir().unwrap();
         files
             .iter()

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::{Value, json};
 
-use crate::common::{checked, proptest_cases, reported};
+use crate::common::{checked, proptest_cases, reported, some};
 use crate::manifests::api_server::with_manifest;
 
 /// A cluster with pods that each use a whole host.
@@ -279,7 +279,7 @@ proptest! {
     #[test]
     fn each_kind_of_mistake_is_found_and_nothing_else(scenario in worlds()) {
         let mut failures = Vec::new();
-        for (n, (code, make)) in MISTAKES.iter().enumerate() {
+        for (n, (code, make)) in some(MISTAKES.iter().enumerate(), 25) {
             let scenario = Scenario { form: scenario.form + n, ..scenario.clone() };
             let (right, wrong) = (diagnostics(&scenario, *make, 0), diagnostics(&scenario, *make,
                 scenario.excess));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use aic::rules::levels::{Level, Levels};
 
-use crate::common::{aic, checked, directory, example, with_edits};
+use crate::common::{aic, checked, directory, example, is_whole, some, with_edits};
 use crate::manifests::api_server::with_manifest;
 
 const TWO_CAUSES: &str = "{ apiVersion: metallb.io/v1beta1, kind: IPAddressPool,
@@ -26,13 +26,16 @@ fn checks(diagnostics: &[aic::base::Diagnostic]) -> Vec<&str> {
 fn a_check_is_allowed_alone_and_a_rule_by_any_of_its_names() {
     let files = with_manifest(&example("starter")["cluster.aic"], TWO_CAUSES);
     let declaration = files["cluster.aic"].trim_end().lines().last().unwrap();
-    for (name, left) in [
-        ("unadvertised-address-pool", &["compute-domain-without-imex"][..]),
-        ("compute-domain-without-imex", &["unadvertised-address-pool"]),
-        ("AIC1624", &[]),
-        ("other-half", &[]),
-        ("missing-companion-object", &[]),
-    ] {
+    for (name, left) in some(
+        [
+            ("unadvertised-address-pool", &["compute-domain-without-imex"][..]),
+            ("compute-domain-without-imex", &["unadvertised-address-pool"]),
+            ("AIC1624", &[]),
+            ("other-half", &[]),
+            ("missing-companion-object", &[]),
+        ],
+        3,
+    ) {
         let (mut levels, mut diagnostics) = (Levels::default(), checked(&files).diagnostics);
         levels.set(Level::Allow, name).unwrap();
         levels.apply(&mut diagnostics);
@@ -101,7 +104,7 @@ fn questions_find_their_page_and_released_names_open() {
 #[test]
 fn each_check_is_tested_in_a_design_and_in_yaml() {
     let blocks = Vec::from_iter(include_str!("../data/named-checks.txt").split("=== ").skip(1));
-    let tested = aic::base::parallel::each(&blocks, 2, |block| {
+    let tested = aic::base::parallel::each(&some(blocks, 30), 2, |block| {
         let (header, body) = block.split_once('\n').unwrap();
         let [name, form, verdict @ ..] = &Vec::from_iter(header.split(' '))[..] else { panic!() };
         if verdict.first() != Some(&"impossible:") {
@@ -122,6 +125,10 @@ fn each_check_is_tested_in_a_design_and_in_yaml() {
         }
         (name.to_string(), form.to_string())
     });
+    if !is_whole() {
+        return;
+    }
+
     for check in aic::rules::all().flat_map(|rule| rule.checks) {
         for form in ["design", "yaml"] {
             assert!(tested.contains(&(check.name.into(), form.into())), "{} {form}", check.name);

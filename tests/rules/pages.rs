@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use crate::common::{Cache, StringMap as Project, example};
+use crate::common::{Cache, StringMap as Project, example, is_whole, some};
 
 use aic::Compilation;
 use aic::base::{Diagnostic, Severity};
@@ -91,7 +91,7 @@ fn has_checked_file((project, _): &(Project, Option<String>)) -> bool {
 
 #[test]
 fn examples_with_a_checked_file_raise_their_rule_only_if_they_are_wrong() {
-    for rule in aic::rules::all() {
+    for rule in some(aic::rules::all(), 4) {
         for (section, is_wrong) in [("Wrong", true), ("Right", false)] {
             for (project, _) in examples(rule, section).into_iter().filter(has_checked_file) {
                 let dir = crate::common::directory(&[]);
@@ -131,7 +131,7 @@ fn the_connectivity_group_keeps_its_former_name() {
 fn wrong_examples_raise_their_rule_alone() {
     let mut snapshot = String::new();
     let mut failures = Vec::new();
-    for rule in aic::rules::all() {
+    for rule in some(aic::rules::all(), 60) {
         for example in examples(rule, "Wrong").into_iter().filter(|own| !has_checked_file(own)) {
             let (c, new) = new_diagnostics(&example);
             let codes: BTreeSet<&str> = new.iter().map(|i| c.diagnostics[*i].code).collect();
@@ -156,13 +156,15 @@ fn wrong_examples_raise_their_rule_alone() {
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
-    insta::assert_snapshot!("rules", snapshot);
+    if is_whole() {
+        insta::assert_snapshot!("rules", snapshot);
+    }
 }
 
 #[test]
 fn right_examples_near_the_limit_are_silent() {
     let mut failures = Vec::new();
-    for rule in aic::rules::all() {
+    for rule in some(aic::rules::all(), 60) {
         let right = examples(rule, "Right");
         assert!(right.len() >= 2, "{} has {} right examples", rule.code, right.len());
         for example in right {
@@ -297,7 +299,7 @@ fn aic1406_reports_unsupported_platform_features() {
             "`ceph` needs a `nodes` block",
         ),
     ];
-    for (old, new, message) in cases {
+    for (old, new, message) in some(cases, 3) {
         let mut project = example("atlas");
         let text = project.get_mut("cluster.aic").unwrap();
         assert!(text.contains(old), "{old}");

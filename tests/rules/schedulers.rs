@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::common::bundle::Bundle;
-use crate::common::{checked, edited, project, reported, with_file};
+use crate::common::{checked, edited, project, reported, some, with_file};
 
 const DESIGNS: &str = "tests/e2e/controllers/jobs/designs";
 
@@ -165,7 +165,7 @@ fn the_cases_have_the_diagnostics_that_the_lab_saw() {
     let manifest = std::fs::read_to_string(format!("{DESIGNS}/ray-manifest.yaml")).unwrap();
     let scheduler = regex::Regex::new(r"scheduler = \w+").unwrap();
 
-    for row in recorded("cases") {
+    for row in some(recorded("cases"), 4) {
         let setting = format!("scheduler = {}", row["scheduler"].as_str().unwrap());
         let text = design(row["case"].as_str().unwrap());
         let text = scheduler.replace_all(&text, &setting);
@@ -180,7 +180,7 @@ fn the_cases_have_the_diagnostics_that_the_lab_saw() {
 
 #[test]
 fn the_real_schedulers_started_every_pod_that_capacity_places() {
-    for row in recorded("seeds") {
+    for row in some(recorded("seeds"), 6) {
         let capacity = report(&[("cluster.aic", row["design"].as_str().unwrap())], "capacity");
         for workload in capacity["workloads"].as_array().unwrap() {
             let started = row["started"][workload["name"].as_str().unwrap()].as_u64().unwrap();

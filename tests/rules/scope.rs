@@ -43,6 +43,7 @@ fn vocabulary(shape: &'static Shape) -> Vec<&'static str> {
 
 /// An `unwritable` term must exist on the side where the rule applies, and fail on the other side.
 #[test]
+#[ignore = "slow"]
 fn unwritable_terms_exist_on_one_side_only() {
     let shapes = KINDS.iter().chain(DEVICE_KINDS).chain([&LINK]).copied();
     let products = PRODUCTS.iter().filter_map(|name| aic::schema::kind(name));

@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 
-use crate::common::{build_bundle, checked, documents, items, project, reported};
+use crate::common::{build_bundle, checked, documents, items, project, reported, some};
 
 fn records(name: &str) -> Vec<Value> {
     let text = std::fs::read_to_string(format!("tests/data/serving/{name}.jsonl")).unwrap();
@@ -36,7 +36,7 @@ fn containers(c: &aic::Compilation) -> Vec<Value> {
 
 #[test]
 fn a_server_without_a_diagnostic_is_the_one_that_the_engine_accepted() {
-    for record in records("validation").iter().chain(&records("starts")) {
+    for record in some(records("validation").iter().chain(&records("starts")), 16) {
         let (c, name) = (compile(record), &record["name"]);
         assert_eq!(reported(&c).is_empty(), items(&record["diagnostics"]).is_empty(), "{name}");
         if !reported(&c).is_empty() {
@@ -63,7 +63,7 @@ fn a_server_without_a_diagnostic_is_the_one_that_the_engine_accepted() {
 
 #[test]
 fn weights_per_gpu_are_within_five_percent() {
-    for record in records("weights") {
+    for record in some(records("weights"), 3) {
         let steps = &compile(&record).why(aic::rules::find("AIC1023").unwrap()).unwrap()[0].steps;
         let line = steps.iter().find_map(|own| own.strip_prefix("weights per GPU: ")).unwrap();
         let ours: f64 = line.split("GiB").next().unwrap().parse().unwrap();

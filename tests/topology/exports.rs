@@ -4,6 +4,7 @@ use aic::design::RackId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use crate::common::some;
 use aic::Compilation;
 use aic::export::{Format, files};
 use aic::lang::Options;
@@ -180,6 +181,7 @@ fn an_uplink_is_of_the_fabric_that_declares_it() {
 
 /// Every relative link resolves to a generated page, and no external resources are loaded.
 #[test]
+#[ignore = "slow"]
 fn doc_site_is_self_contained() {
     let read = |name: &str| {
         (
@@ -226,7 +228,7 @@ fn doc_site_is_self_contained() {
 
 #[test]
 fn the_overview_of_every_example_shows_its_gpus_storage_and_gateways() {
-    for name in crate::common::EXAMPLES {
+    for name in some(crate::common::EXAMPLES, 3) {
         let c = crate::common::checked(&crate::common::example(name));
         let (svg, d) = (aic::picture::overview::draw(&c).svg(), &c.design);
         let gpus = d.hosts.iter().filter_map(|host| Some(&host.system.gpu_model()?.name));

@@ -6,7 +6,7 @@ use std::path::Path;
 use serde_json::{Value, json};
 
 use super::paths::{CLAIM, DEPLOYMENT, SMALL, VOLUME, compile};
-use crate::common::{aic, directory, edited, reported};
+use crate::common::{aic, directory, edited, reported, some};
 
 /// No device of this design is a single point of failure.
 pub const REDUNDANT: &str = r#"use std
@@ -188,7 +188,7 @@ fn the_shortcuts_agree_with_single_simulations() {
         "cluster.aic",
         &edited(&tight, "racks = r,", "racks = r, redundancy = none,"),
     )]);
-    for dir in [tight.path(), "examples/training".as_ref(), "examples/atlas".as_ref()] {
+    for dir in some([tight.path(), "examples/training".as_ref(), "examples/atlas".as_ref()], 16) {
         let report = capacity(dir, &["--failures"]).1;
         for case in items(&report["cases"]).filter(|case| case["kind"] != "feed") {
             let last = items(&case["devices"]).last().unwrap().as_str().unwrap();

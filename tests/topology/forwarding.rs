@@ -3,7 +3,9 @@
 use aic::Compilation;
 use serde_json::{Value, json};
 
-use crate::common::{build_file, StringMap, build_bundle, bundle_of, checked, example, with_edits, with_file};
+use crate::common::{
+    StringMap, build_bundle, build_file, bundle_of, checked, example, with_edits, with_file,
+};
 
 fn compile(name: &str, edits: &[(&str, &str)]) -> Compilation {
     let path = format!("{}/tests/e2e/network/designs/{name}.aic", env!("CARGO_MANIFEST_DIR"));
@@ -57,10 +59,7 @@ fn a_locked_bridged_fabric_reports_its_real_bandwidth_and_migrates_in_place() {
         files["cluster.lock"].replace("defaults 2", "defaults 3"),
     ));
     assert_eq!(checks(&migrated), [""; 0]);
-    assert_eq!(
-        build_file(&migrated, "network/cables.csv"),
-        build_file(&c, "network/cables.csv")
-    );
+    assert_eq!(build_file(&migrated, "network/cables.csv"), build_file(&c, "network/cables.csv"));
 }
 
 #[test]

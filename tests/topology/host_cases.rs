@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use crate::common::{aic, build_bundle, checked, directory, edited, project};
+use crate::common::{aic, build_bundle, checked, directory, edited, project, some};
 
 fn case(name: &str) -> String {
     std::fs::read_to_string(format!("tests/data/topology/{name}.aic")).unwrap()
@@ -26,7 +26,8 @@ fn each_case_gets_its_diagnostics() {
 
     let files = std::fs::read_dir("tests/data/topology").unwrap();
     let mut out = String::new();
-    for path in std::collections::BTreeSet::from_iter(files.map(|own| own.unwrap().path())) {
+    for path in some(std::collections::BTreeSet::from_iter(files.map(|own| own.unwrap().path())), 4)
+    {
         let name = path.file_stem().unwrap().to_str().unwrap();
         writeln!(out, "{name}").unwrap();
         for line in messages(&case(name)).iter().filter(|line| !usual.contains(line)) {

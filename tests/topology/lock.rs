@@ -16,8 +16,8 @@ use proptest::test_runner::TestRunner;
 use regex::Regex;
 
 use crate::common::{
-    EXAMPLES, StringMap, aic, build_bundle, bundle_of, edited, example, proptest_cases, with_edits,
-    with_file, write_files,
+    EXAMPLES, StringMap, aic, build_bundle, bundle_of, edited, example, is_whole, proptest_cases,
+    some, with_edits, with_file, write_files,
 };
 
 fn compile(texts: &StringMap) -> Compilation {
@@ -306,7 +306,7 @@ fn merge(texts: &StringMap, which: usize, serial: usize) -> Option<StringMap> {
 #[test]
 fn edits_preserve_unrelated_assignments() {
     let done = std::sync::Mutex::new(BTreeSet::new());
-    let names = ["starter", "atlas", "inference", "amd", "rke2", "lustre"];
+    let names = some(["starter", "atlas", "inference", "amd", "rke2", "lustre"], 6);
     aic::base::parallel::each(&names, 2, |name| {
         let start = locked(&with_spare_power(example(name)));
         let run = |edits: &[Edit]| {
@@ -332,10 +332,14 @@ fn edits_preserve_unrelated_assignments() {
             TestRunner::new(ProptestConfig { rng_seed, max_shrink_iters: 20, ..proptest_cases(3) });
         runner.run(&edits, trial).unwrap_or_else(|e| panic!("{name}: {e}"));
     });
-    assert_eq!(done.lock().unwrap().len(), 10, "every kind of edit must be exercised: {done:?}");
+    assert!(
+        done.lock().unwrap().len() == 10 || !is_whole(),
+        "every kind of edit must be exercised: {done:?}"
+    );
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_removed_host_keeps_its_unit_after_it_became_shorter() {
     use Edit::*;
     let start = locked(&with_spare_power(example("atlas")));
@@ -393,7 +397,7 @@ const SHAPES: [(&str, &str, &str); 9] = [
 
 #[test]
 fn fabrics_of_every_shape_grow_and_shrink() {
-    for shape in SHAPES {
+    for shape in some(SHAPES, 40) {
         let mut texts =
             locked(&with_file(&StringMap::new(), "cluster.aic", fabric_design(shape, 3)));
         for racks in [4, 2, 5, 7, 6, 9, 12] {
@@ -542,6 +546,7 @@ fn lock_merge_conflict_is_reported_and_resolved() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lock_lifecycle_through_cli() {
     let dir = tempfile::tempdir().unwrap();
     assert_eq!(aic(dir.path(), &["new", "lab"]).0, 0);
@@ -632,7 +637,7 @@ fn adding_rack_yields_short_diff() {
     put(locked(&racks(&atlas, 7)));
     let moved =
         regex::Regex::new(r"(?m)^#   \S+ \S+ – \S+ \S+ .* becomes \S+ \S+ – \S+ \S+ ").unwrap();
-    for (count, cables) in [(8, "44 cables to plug in"), (9, "128 cables to move")] {
+    for (count, cables) in some([(8, "44 cables to plug in"), (9, "128 cables to move")], 12) {
         assert_eq!(aic(dir.path(), &["build"]).0, 0);
         put(racks(&atlas, count));
         assert_eq!(aic(dir.path(), &["replan", "compute"]).0, 0);
@@ -650,6 +655,7 @@ fn adding_rack_yields_short_diff() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn recovered_lock_keeps_later_bond_numbers() {
     let grown =
         locked(&with_edits(&locked(&with_spare_power(example("atlas"))), &[("cpu[2]", "cpu[3]")]));
@@ -666,7 +672,7 @@ fn host_converted_to_array_keeps_assignments() {
 
 #[test]
 fn a_routed_fabric_grows_without_a_drain() {
-    for shape in &SHAPES[5..] {
+    for shape in some(&SHAPES[5..], 4) {
         let dir = tempfile::tempdir().unwrap();
         let design = |racks| {
             fabric_design(*shape, racks)

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::common::{build_file, build_bundle, checked, example};
+use crate::common::{build_bundle, build_file, checked, example, is_whole, some};
 
 fn rows(text: &str) -> Vec<BTreeMap<String, String>> {
     csv::Reader::from_reader(text.as_bytes()).deserialize().map(Result::unwrap).collect()
@@ -11,15 +11,17 @@ fn rows(text: &str) -> Vec<BTreeMap<String, String>> {
 #[test]
 fn every_example_orders_the_cables_that_it_lists() {
     let mut fibres = 0;
-    for entry in
-        std::fs::read_dir("examples").unwrap().flatten().filter(|entry| entry.path().is_dir())
-    {
-        let files = example(entry.file_name().to_str().unwrap());
-        let compilation = files.contains_key("cluster.aic").then(|| checked(&files));
-        let Some(bundle) = compilation.filter(|c| !c.has_errors()).map(|c| build_bundle(&c)) else {
-            assert_eq!(entry.file_name(), "environments");
+    for entry in some(
+        std::fs::read_dir("examples").unwrap().flatten().filter(|entry| entry.path().is_dir()),
+        12,
+    ) {
+        let name = entry.file_name().into_string().unwrap();
+        // Its sites need parameters.
+        if name == "environments" {
             continue;
-        };
+        }
+
+        let bundle = crate::common::bundle_of(&name);
         let table = |name: &str| rows(bundle.get(name).map_or("", String::as_str));
         let kind =
             |row: &BTreeMap<String, String>| (row["medium"].clone(), row["length_m"].clone());
@@ -55,7 +57,7 @@ fn every_example_orders_the_cables_that_it_lists() {
         }
         assert_eq!(ordered, listed, "{entry:?}");
     }
-    assert!(fibres > 500);
+    assert!(fibres > 500 || !is_whole());
 }
 
 #[test]

@@ -6,7 +6,7 @@ use aic::design::{DeviceKind, SystemRow};
 use aic::topology::host::{DeviceGraph, Path};
 use serde::Deserialize;
 
-use crate::common::project;
+use crate::common::{project, some};
 
 #[derive(Deserialize)]
 struct Record {
@@ -58,7 +58,7 @@ fn path_types_and_gpudirect_agree() {
     let mut differences = BTreeMap::new();
 
     // The record of a tray lacks the NVLinks that its rack supplies.
-    for record in records().iter().filter(|own| !own.name.ends_with("_tray")) {
+    for record in some(records().iter().filter(|own| !own.name.ends_with("_tray")), 6) {
         let system = system_in(&record.source);
         let graph = DeviceGraph::new(&system);
         let [gpus, nics] = [&record.gpus, &record.nics].map(|own| devices(&system, own));
@@ -91,6 +91,7 @@ fn path_types_and_gpudirect_agree() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rings_are_within_a_quarter_on_nine_of_ten_hosts() {
     let (records, mut misses) = (records(), BTreeMap::new());
     for record in &records {

@@ -6,7 +6,9 @@ pub mod generator;
 use aic::compare::{Impact, Side, compare};
 
 use crate::common::bundle::Bundle;
-use crate::common::{EXAMPLES, StringMap, build_bundle, checked, example, is_nightly, with_file};
+use crate::common::{
+    EXAMPLES, StringMap, build_bundle, checked, example, is_nightly, is_whole, with_file,
+};
 use crate::topology::lock::locked;
 use generator::Dice;
 
@@ -51,7 +53,13 @@ fn effects_of_reordering(files: &StringMap, seed: u64) -> Vec<String> {
 
 #[test]
 fn random_designs_resolve_and_can_be_reordered() {
-    let seeds = if is_nightly() { 400 } else { 8 };
+    let seeds = if is_nightly() {
+        400
+    } else if is_whole() {
+        8
+    } else {
+        1
+    };
     let mut valid = 0;
     let mut faults = Vec::new();
     for seed in 0..seeds {

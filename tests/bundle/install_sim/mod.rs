@@ -11,7 +11,7 @@ use aic::Compilation;
 use aic::design::{Existing, Scheduler, WorkloadWord};
 
 use crate::common::bundle::Bundle as References;
-use crate::common::{build_file, EXAMPLES, StringMap, build_bundle, bundle_of, example};
+use crate::common::{EXAMPLES, StringMap, build_bundle, build_file, bundle_of, example, some};
 use bundle::{Bundle, list, text};
 use serde_json::Value;
 
@@ -158,7 +158,7 @@ const DEVICE_PLUGIN_KINDS: [&str; 6] = [
 #[test]
 fn every_example_can_be_installed() {
     let mut out = Vec::new();
-    for name in EXAMPLES {
+    for name in some(EXAMPLES, 10) {
         let c = aic::compile(&example(name), "cluster.aic", aic::lang::Options::default());
         out.extend(
             simulate_install(&c, &Bundle::read(bundle_of(name)))
@@ -172,13 +172,16 @@ fn every_example_can_be_installed() {
 /// Covers each host configuration format with MAC addresses filled in.
 #[test]
 fn hosts_with_mac_addresses_can_be_installed() {
-    for (name, edit) in [
-        ("starter", ("", "")),
-        ("starter", ("distribution = kubeadm", "distribution = kubeadm, os = rhel_9")),
-        ("starter", ("distribution = kubeadm", "distribution = kubeadm, os = flatcar")),
-        ("talos", ("", "")),
-        ("openshift", ("", "")),
-    ] {
+    for (name, edit) in some(
+        [
+            ("starter", ("", "")),
+            ("starter", ("distribution = kubeadm", "distribution = kubeadm, os = rhel_9")),
+            ("starter", ("distribution = kubeadm", "distribution = kubeadm, os = flatcar")),
+            ("talos", ("", "")),
+            ("openshift", ("", "")),
+        ],
+        4,
+    ) {
         let mut sources = example(name);
         let text = sources.get_mut("cluster.aic").unwrap();
         *text = crate::common::edited(text, edit.0, edit.1);

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::bundle::{Bundle, Document, list, text};
 use super::simulate_install;
-use crate::common::{StringMap, build_bundle, edited, example};
+use crate::common::{StringMap, build_bundle, edited, example, is_whole};
 
 /// A deterministic random number generator.
 struct Rng(u64);
@@ -225,7 +225,7 @@ fn simulation_detects_mutated_bundles() {
     }
     let names: Vec<&str> = sites.keys().copied().collect();
     let (mut tried, mut missed) = (0, Vec::new());
-    while tried < 100 {
+    while tried < if is_whole() { 100 } else { MUTATIONS.len() } {
         let name = *rng.pick(&names);
         let (c, intact) = &sites[name];
         let mut bundle = intact.clone();

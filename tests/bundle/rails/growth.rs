@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::addresses::POOLS;
 use super::{bundle, case, with_code};
 use crate::common::{
-    StringMap, aic, assert_findings, commands, compared, directory, documents, with_edits,
+    StringMap, aic, assert_findings, commands, compared, directory, documents, some, with_edits,
     with_file, write_files,
 };
 use crate::topology::lock::locked;
@@ -118,9 +118,10 @@ fn additions_rename_nothing() {
         |mode| format!("{hosts}pool extra {{ hosts = more.node, rdma : {mode} }}\npool gpus");
     let model = format!("{hosts}pool gpus {{ hosts = [more.node, gpu.node]");
 
-    for mode in
-        ["rdma : sriov { fabric = compute }", "rdma : shared { fabric = compute, per_host = 4 }"]
-    {
+    for mode in some(
+        ["rdma : sriov { fabric = compute }", "rdma : shared { fabric = compute, per_host = 4 }"],
+        16,
+    ) {
         let design = case("gateway", &[("rdma : sriov", mode)]);
         for files in [locked(&design), locked_before_rails(&design)] {
             let before = names(&files);

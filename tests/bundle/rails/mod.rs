@@ -7,7 +7,8 @@ mod settings;
 
 use super::combinations::generator::{self, Dice};
 use crate::common::{
-    EXAMPLES, StringMap, build_bundle, checked, example, is_nightly, project, reported, with_edits,
+    EXAMPLES, StringMap, build_bundle, checked, example, is_nightly, is_whole, project, reported,
+    some, with_edits,
 };
 
 /// A design of the device lab, with edits.
@@ -80,7 +81,7 @@ fn examples_and_cases_get_their_rails() {
     let examples = EXAMPLES.iter().map(|name| (*name, example(name)));
 
     let mut ports = 0;
-    for (name, files) in examples.chain(cases.map(|name| (name, case(name, &[])))) {
+    for (name, files) in some(examples.chain(cases.map(|name| (name, case(name, &[])))), 20) {
         if files["cluster.aic"].contains("rdma :") {
             println!("{name}");
             assert_eq!(with_code(&files, "AIC0907"), [""; 0]);
@@ -90,7 +91,7 @@ fn examples_and_cases_get_their_rails() {
             addresses::check(&installed.c, &installed.bundle);
         }
     }
-    assert!(ports > 1000, "only {ports} ports were checked");
+    assert!(ports > if is_whole() { 1000 } else { 0 }, "only {ports} ports were checked");
 }
 
 #[test]
@@ -98,7 +99,9 @@ fn random_designs_get_their_rails_or_a_warning() {
     let seeds = if is_nightly() { 400 } else { 24 };
     let (mut working, mut warned) = (0, 0);
 
-    for design in (0..seeds).map(mixed_design).chain((0..seeds / 4).map(generator::design)) {
+    for design in
+        some((0..seeds).map(mixed_design).chain((0..seeds / 4).map(generator::design)), 20)
+    {
         let files = project(&design);
         if !design.contains("rdma :") || checked(&files).has_errors() {
             continue;
@@ -119,7 +122,10 @@ fn random_designs_get_their_rails_or_a_warning() {
             warned += 1;
         }
     }
-    assert!(working >= seeds / 3 && warned > 0, "{working} work, and {warned} have a warning");
+    assert!(
+        working >= seeds / 3 && warned > 0 || !is_whole(),
+        "{working} work, and {warned} have a warning"
+    );
 }
 
 /// `.ci/e2e devices` records what the device plugins advertise.
@@ -129,7 +135,7 @@ fn plans_have_the_resources_that_the_real_plugins_advertised() {
     let rows = Vec::from_iter(lines.map(|line| Vec::from_iter(line.split(','))));
     assert!(!rows.is_empty());
 
-    for rows in rows.chunk_by(|a, b| a[0] == b[0]) {
+    for rows in some(rows.chunk_by(|a, b| a[0] == b[0]), 3) {
         let (folder, entry) = rows[0][0].rsplit_once('/').unwrap();
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
         let c = aic::compile(&aic::project::Disk { root }, entry, Default::default());

@@ -3,7 +3,7 @@
 use aic::compare::{Comparison, Impact};
 
 use super::case;
-use crate::common::{StringMap, commands, compared, with_edits, with_file};
+use crate::common::{StringMap, commands, compared, some, with_edits, with_file};
 use crate::topology::lock::locked;
 
 fn from(old: &StringMap, name: &str) -> Comparison {
@@ -30,20 +30,23 @@ fn assert_steps(comparison: &Comparison, expected: &[&str]) {
 
 #[test]
 fn ceph_changes_have_their_steps_in_order() {
-    for (name, steps) in [
-        (
-            "add-disk",
-            &["add empty disks", "site.yml", "kubernetes/storage", "ceph-osds r-0-s-0=2"][..],
-        ),
-        (
-            "remove-disk",
-            &["ceph-evacuate-disks r-0-s-0 osd-1", "pull", "ceph-purge-disks", "site.yml"],
-        ),
-        ("domain", &["--force-conflicts -k kubernetes/storage", "ceph-clean"]),
-        ("move-host", &["nodes/apply.sh", "ceph-move m", "ceph-clean"]),
-        ("new-pool", &["ceph-osds n-s-0=2 n-s-1=2"]),
-        ("third-rack", &["ceph-monitors", "ceph-osds r-2-s-0=1"]),
-    ] {
+    for (name, steps) in some(
+        [
+            (
+                "add-disk",
+                &["add empty disks", "site.yml", "kubernetes/storage", "ceph-osds r-0-s-0=2"][..],
+            ),
+            (
+                "remove-disk",
+                &["ceph-evacuate-disks r-0-s-0 osd-1", "pull", "ceph-purge-disks", "site.yml"],
+            ),
+            ("domain", &["--force-conflicts -k kubernetes/storage", "ceph-clean"]),
+            ("move-host", &["nodes/apply.sh", "ceph-move m", "ceph-clean"]),
+            ("new-pool", &["ceph-osds n-s-0=2 n-s-1=2"]),
+            ("third-rack", &["ceph-monitors", "ceph-osds r-2-s-0=1"]),
+        ],
+        4,
+    ) {
         let comparison = change(name);
         assert_steps(&comparison, steps);
         assert_eq!(worst(&comparison), Impact::Rebuild, "{name}");
