@@ -1,14 +1,15 @@
 //! The command line.
 
-mod briefs;
 pub mod commands;
 mod fixes;
-pub mod new_user;
+mod next_steps;
 mod projects;
 mod serving_speed;
 mod side_commands;
 mod sizing;
 mod skipped;
+mod template_sizes;
 mod test_files;
+mod topo;
 mod upgrades;
 mod users;

@@ -9,6 +9,7 @@ pub mod fuzz;
 pub mod grammar;
 pub mod library;
 mod meaning;
+mod messages;
 mod mistakes;
 pub mod policies;
 mod unknown_values;

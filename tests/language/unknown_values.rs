@@ -3,9 +3,7 @@
 use aic::base::Severity;
 use aic::schema::{KINDS, Models, Need, Repeat, Shape};
 
-use crate::common::{
-    assert_findings, build_bundle, build_file, checked, is_whole, project, reported, some,
-};
+use crate::common::{assert_findings, build_file, checked, is_whole, project, reported, some};
 
 const DESIGN: &str = r#"use std
 cluster lab { kubernetes = "1.36" }

@@ -6,3 +6,4 @@ pub mod documents;
 mod final_objects;
 mod included;
 pub mod loose_files;
+mod schemas;

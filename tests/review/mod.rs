@@ -8,6 +8,7 @@ pub mod impacts;
 mod local_data;
 mod losses;
 mod machines;
+mod pool_moves;
 mod pull_requests;
 pub mod revisions;
 mod rollouts;

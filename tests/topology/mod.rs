@@ -8,6 +8,7 @@ mod host_links;
 mod host_properties;
 mod links;
 pub mod lock;
+mod locked_cables;
 pub mod materials;
 mod nccl;
 pub mod paths;

@@ -1,31 +1,9 @@
-//! A small cluster on real hardware: storage events, old GPUs, company networks and host faults.
-//! The expected values come from the upstream sources that the descriptors cite.
+//! Volumes and their drivers, also when a host fails or the design changes.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use crate::common::{
-    StringMap, aic, build_bundle, checked, commands, compared, documents, project, reported,
-    with_edits, with_file,
-};
-
-const LONGHORN: &str = "longhorn { hosts = ws, capacity = 1TB }";
-const CERTIFICATE: &str = "-----BEGIN CERTIFICATE-----\nTUlJQg==\n-----END CERTIFICATE-----\n";
-
-fn case(name: &str) -> StringMap {
-    project(&std::fs::read_to_string(format!("tests/data/first-year/{name}.aic")).unwrap())
-}
-
-fn lab(edits: &[(&str, &str)]) -> StringMap {
-    with_edits(&case("three-replicas"), edits)
-}
-
-fn built(files: &StringMap) -> StringMap {
-    build_bundle(&checked(files))
-}
-
-fn found(files: &StringMap, code: &str) -> Vec<String> {
-    reported(&checked(files)).into_iter().filter(|line| line.starts_with(code)).collect()
-}
+use super::{LONGHORN, built, found, lab};
+use crate::common::{StringMap, aic, commands, compared, documents, with_edits, with_file};
 
 fn settings(files: &StringMap) -> Value {
     documents(&built(files), "install/longhorn/values.yaml")[0]["defaultSettings"].clone()
@@ -110,90 +88,6 @@ fn space_counts_the_addons_and_the_disks() {
 }
 
 #[test]
-fn old_gpus_get_images_that_run() {
-    assert_eq!(found(&case("1-images"), "AIC0809").len(), 2);
-
-    let bundle = built(&case("1-validator"));
-    let policy = bundle.iter().find(|(path, text)| {
-        path.starts_with("kubernetes/gpu/") && text.contains("kind: ClusterPolicy")
-    });
-    let objects = documents(&bundle, policy.unwrap().0);
-    let skip = json!([{ "name": "WITH_WORKLOAD", "value": "false" }]);
-    assert!(objects.iter().any(|own| own["spec"]["validator"]["cuda"]["env"] == skip));
-    assert!(bundle["acceptance/pods/gpus.yaml"].contains("cuda12.6"));
-}
-
-#[test]
-fn a_geforce_card_has_no_forward_compatibility() {
-    let geforce = lab(&[
-        ("quay.io/jupyter/pytorch-notebook:cuda12-2026-07-20", "nvcr.io/nvidia/pytorch:25.10-py3"),
-        ("gpus { hosts = ws", "gpus { hosts = ws, gpu { driver = \"575\" }"),
-    ]);
-    assert_eq!(found(&geforce, "AIC0809").len(), 1);
-    assert!(found(&with_edits(&geforce, &[("rtx_4090", "l40s")]), "AIC0809").is_empty());
-}
-
-#[test]
-fn acs_matters_between_gpus() {
-    assert_eq!(found(&case("2-acs-declared"), "AIC0302").len(), 1);
-    assert!(built(&case("2-acs-default"))["README.md"].contains("ACS disabled"));
-    assert!(!built(&lab(&[]))["README.md"].contains("ACS"));
-}
-
-#[test]
-fn a_ca_file_has_only_certificates() {
-    let design = lab(&[("dns =", "ca = \"ca.pem\", dns =")]);
-    let bundle = built(&with_file(&design, "ca.pem", format!("subject=x\r\n{CERTIFICATE}")));
-    assert_eq!(bundle["hosts/gpus/ca.crt"], CERTIFICATE);
-
-    let with_key = format!("{CERTIFICATE}{}", CERTIFICATE.replace("CERTIFICATE", "PRIVATE KEY"));
-    for (text, problem) in
-        [(&*with_key, "private key"), ("", "no PEM"), (&CERTIFICATE[..35], "without an end")]
-    {
-        assert!(found(&with_file(&design, "ca.pem", text), "AIC0111")[0].contains(problem));
-    }
-}
-
-#[test]
-fn an_http_mirror_also_serves_its_own_name() {
-    let bundle =
-        built(&lab(&[("dns =", "images { mirror = \"http://hub.example.com:5000/all\" }, dns =")]));
-    let mirrors = &documents(&bundle, "control-plane/registries.yaml")[0]["mirrors"];
-    assert_eq!(
-        mirrors["hub.example.com:5000"],
-        json!({ "endpoint": ["http://hub.example.com:5000"] })
-    );
-    assert!(!bundle["images.csv"].contains("http:"));
-}
-
-#[test]
-fn hosts_get_what_their_system_lacks() {
-    for (cluster, path, text) in [
-        ("k3s, os = rhel_10,", "hosts/install-plan.json", "kernel-modules-extra"),
-        ("rke2, os = rhel_9,", "hosts/install-plan.json", "selinux-labels /var/lib/disks"),
-        ("k3s, os = ubuntu_26_04,", "hosts/gpus/modprobe.conf", "blacklist nova_core"),
-        ("k3s, host_gpu_driver = true,", "hosts/gpus/apt-nvidia.conf", "Package-Blacklist"),
-    ] {
-        let files = lab(&[
-            ("k3s,", cluster),
-            (LONGHORN, "local_path"),
-            ("gateway office { from = 192.168.1.0/24 }", ""),
-            (", expose = office, auth = own", ""),
-        ]);
-        assert!(built(&files)[path].contains(text), "{cluster}");
-    }
-}
-
-#[test]
-fn small_hosts_reserve_less() {
-    let small = lab(&[("gpus = 2", "gpus = 2, cores = 8")]);
-    let locked = with_file(&small, "cluster.lock", "aic-lock 1 defaults 5\n");
-    let reserved = [small, locked]
-        .map(|files| checked(&files).design.pools.iter().next().unwrap().reserved_cores);
-    assert_eq!(reserved, [1, 2]);
-}
-
-#[test]
 fn a_workload_mounts_a_directory_of_a_host() {
     let files = lab(&[
         (LONGHORN, "local_path"),
@@ -242,34 +136,6 @@ fn a_storage_can_hold_the_metrics() {
         assert_eq!(values.contains("volumeClaimTemplate"), has_volume);
         assert_eq!(bundle["README.md"].contains("loses its metrics"), !has_volume);
     }
-}
-
-#[test]
-fn readers_see_no_internal_model_name() {
-    for (path, text) in built(&lab(&[])) {
-        let is_for_readers = [".md", ".svg", "bom.csv"].iter().any(|end| path.ends_with(end));
-        assert!(!is_for_readers || !text.contains("workstation_2x"), "{path}");
-    }
-}
-
-#[test]
-fn an_unmaintained_kubernetes_is_reported() {
-    for (version, count) in [("1.34", 1), ("1.35", 0)] {
-        let diagnostics = checked(&lab(&[("1.36", version)])).diagnostics;
-        assert_eq!(diagnostics.iter().filter(|own| own.code == "AIC1403").count(), count);
-    }
-}
-
-#[test]
-fn an_older_lock_keeps_its_vllm_and_the_options_of_that_version() {
-    let server =
-        "workload old : inference { model = qwen3_8b, args = [\"--calculate-kv-scales\"] }";
-    let new = project(&format!("{}\n{server}", lab(&[])["cluster.aic"]));
-    assert_eq!(found(&new, "AIC1029").len(), 1);
-
-    let old = with_file(&new, "cluster.lock", "aic-lock 1 defaults 5\n");
-    assert_eq!(found(&old, "AIC1029"), [""; 0]);
-    assert!(checked(&old).design.workloads.iter().any(|own| own.image.ends_with(":v0.26.0")));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Mistakes that are common in the first hour must lead to the next step.
+//! A command that cannot do what the user meant names the next step.
 
 use crate::bundle::data_safety::Project;
 use crate::common::{aic, directory};

@@ -1,0 +1,23 @@
+//! What fits on the hardware of a design.
+
+mod hardware;
+mod servers;
+
+use crate::common::{StringMap, checked, project, with_edits, with_file};
+
+fn case(name: &str, edits: &[(&str, &str)]) -> StringMap {
+    let text = std::fs::read_to_string(format!("tests/data/capacity/{name}.aic")).unwrap();
+    with_edits(&project(&text), edits)
+}
+
+fn locked(files: &StringMap) -> StringMap {
+    with_file(files, "cluster.lock", "aic-lock 1 defaults 5\n")
+}
+
+fn diagnostics(files: &StringMap) -> String {
+    let c = checked(files);
+    c.diagnostics
+        .iter()
+        .map(|own| format!("{} {} {:?}\n", own.code, own.message, own.notes))
+        .collect()
+}

@@ -1,0 +1,24 @@
+//! The versions of Kubernetes and vLLM.
+
+use super::{found, lab};
+use crate::common::{checked, project, with_file};
+
+#[test]
+fn an_unmaintained_kubernetes_is_reported() {
+    for (version, count) in [("1.34", 1), ("1.35", 0)] {
+        let diagnostics = checked(&lab(&[("1.36", version)])).diagnostics;
+        assert_eq!(diagnostics.iter().filter(|own| own.code == "AIC1403").count(), count);
+    }
+}
+
+#[test]
+fn an_older_lock_keeps_its_vllm_and_the_options_of_that_version() {
+    let server =
+        "workload old : inference { model = qwen3_8b, args = [\"--calculate-kv-scales\"] }";
+    let new = project(&format!("{}\n{server}", lab(&[])["cluster.aic"]));
+    assert_eq!(found(&new, "AIC1029").len(), 1);
+
+    let old = with_file(&new, "cluster.lock", "aic-lock 1 defaults 5\n");
+    assert_eq!(found(&old, "AIC1029"), [""; 0]);
+    assert!(checked(&old).design.workloads.iter().any(|own| own.image.ends_with(":v0.26.0")));
+}
