@@ -49,7 +49,8 @@ fn compare_with_release(release: &str) {
     assert_eq!(bundles.len(), std::fs::read_dir(&designs).unwrap().count());
     for (design, old) in some(bundles, 6) {
         let mut old = old.clone();
-        old.retain(|file, _| !file.starts_with(".aic-"));
+        // `aic build` writes these records beside the generated files.
+        old.retain(|file, _| !file.starts_with(".aic-") && file != ".gitignore");
 
         let files = Disk { root: designs.join(design) };
         let c =
