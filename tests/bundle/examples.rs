@@ -276,6 +276,12 @@ fn example_work_counters_are_stable() {
         let documents = aic::lower::lower(&c).documents();
         counted.insert(name, (c.counters, documents));
     }
+    if !crate::common::is_whole() {
+        let snapshot = include_str!(
+            "snapshots/suite__bundle__examples__example_work_counters_are_stable.snap"
+        );
+        return crate::common::assert_part_of(snapshot, &format!("{counted:#?}"));
+    }
     insta::assert_debug_snapshot!(counted);
 }
 
@@ -337,6 +343,12 @@ fn reference_designs_have_no_errors() {
         found.retain(|line| !(dir.starts_with("scale") && line.contains("m, but needs")));
         assert_eq!(found, Vec::<String>::new(), "{dir}/{entry}");
         report += &advice(&format!("{dir}/{entry}"), &c);
+    }
+    if !crate::common::is_whole() {
+        let snapshot = include_str!(
+            "snapshots/suite__bundle__examples__reference_designs_have_no_errors.snap"
+        );
+        return crate::common::assert_part_of(snapshot, &report);
     }
     insta::assert_snapshot!(report);
 }

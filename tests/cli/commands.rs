@@ -280,11 +280,13 @@ fn explain_search_matches_log_messages() {
                 "AIC1603",
             ),
             (
-                "Multi-Attach error for volume \"pvc-91aa\" Volume is already used by pod(s) train-0",
+                "Multi-Attach error for volume \"pvc-91aa\" Volume is already \
+                used by pod(s) train-0",
                 "AIC1201",
             ),
             (
-                "libibverbs: Warning: couldn't load driver; ibv_reg_mr failed: Cannot allocate memory",
+                "libibverbs: Warning: couldn't load driver; \
+                ibv_reg_mr failed: Cannot allocate memory",
                 "AIC1605",
             ),
         ],

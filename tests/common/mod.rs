@@ -176,6 +176,14 @@ pub fn some<T>(trials: impl IntoIterator<Item = T>, n: usize) -> Vec<T> {
     trials.into_iter().step_by(if is_whole() { 1 } else { n }).collect()
 }
 
+/// Compares the report of a sample with the snapshot of the whole sweep, which has more lines.
+pub fn assert_part_of(snapshot: &str, report: &str) {
+    let mut recorded = snapshot.lines();
+    for line in report.lines() {
+        assert!(recorded.any(|own| own == line), "the snapshot lacks `{line}`");
+    }
+}
+
 /// Replaces the first occurrence of `old`, ignoring differences in whitespace.
 pub fn edited(text: &str, old: &str, new: &str) -> String {
     let words = Vec::from_iter(old.split_whitespace());

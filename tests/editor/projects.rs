@@ -167,7 +167,7 @@ fn retyping_a_field_offers_its_name() {
         }
     }
     println!("missed {} of {tried}: {missed:?}", missed.len());
-    assert!(tried > 20 && missed.len() * 20 <= tried);
+    assert!(tried > if crate::common::is_whole() { 20 } else { 5 } && missed.len() * 20 <= tried);
 }
 
 #[test]

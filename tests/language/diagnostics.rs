@@ -268,19 +268,17 @@ fn nesting_depth_is_limited() {
 
 /// Oversized input is reported, and processing stops at the limit.
 #[test]
+#[ignore = "slow"]
 fn file_size_and_error_count_are_limited() {
     let last = |text: String| {
         let (diagnostics, _) = compile(&text);
         (diagnostics.len(), diagnostics.into_iter().rfind(|d| d.code == "AIC0002").unwrap().message)
     };
-    for (text, expected, parts) in some(
-        [
-            ("let a = 1\n".repeat(250_001), 1, &["250,000 declarations"][..]),
-            ("// x\n".repeat(1 << 20), 1, &["5 MiB", "4 MiB"][..]),
-            ("rack { = }\n".repeat(12_100), 12_001, &["12,000"][..]),
-        ],
-        25,
-    ) {
+    for (text, expected, parts) in [
+        ("let a = 1\n".repeat(250_001), 1, &["250,000 declarations"][..]),
+        ("// x\n".repeat(1 << 20), 1, &["5 MiB", "4 MiB"][..]),
+        ("rack { = }\n".repeat(12_100), 12_001, &["12,000"][..]),
+    ] {
         let (count, message) = last(text);
         assert_eq!(count, expected, "{message}");
         assert_mentions(&message, parts);

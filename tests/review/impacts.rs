@@ -267,7 +267,7 @@ fn edits_report_expected_impact() {
         .filter(|impact| seen.get(impact).is_none_or(|count| *count < 3))
         .map(Impact::as_str)
         .collect();
-    assert!(rare.is_empty(), "fewer than three pairs: {rare:?}");
+    assert!(rare.is_empty() || !crate::common::is_whole(), "fewer than three pairs: {rare:?}");
 }
 
 /// Returns the objects and non-YAML files of a bundle, except the source map.

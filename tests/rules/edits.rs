@@ -21,7 +21,8 @@ fn the_edits_of_rule_pages_work() {
             count += try_every_edit(rule.code, &files, &mut faults);
         }
     }
-    assert!(faults.is_empty() && count > 15, "{count} edits:\n{}", faults.join("\n"));
+    let fewest = if crate::common::is_whole() { 15 } else { 2 };
+    assert!(faults.is_empty() && count > fewest, "{count} edits:\n{}", faults.join("\n"));
 }
 
 #[test]
@@ -114,6 +115,13 @@ fn first_drafts_reach_a_clean_build_by_following_the_help() {
                     }
                 };
         }
+    }
+    if !crate::common::is_whole() {
+        let snapshot = include_str!(
+            "snapshots/suite__rules__edits__\
+            first_drafts_reach_a_clean_build_by_following_the_help.snap"
+        );
+        return crate::common::assert_part_of(snapshot, &steps.join("\n"));
     }
     insta::assert_snapshot!(steps.join("\n"));
     assert!(!steps.contains(&"STUCK".into()));

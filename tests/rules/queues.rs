@@ -182,6 +182,10 @@ fn each_setting_is_generated_or_reported_as_the_table_says() {
         }
         listed.extend((subject == "Queue").then(|| field.to_owned()));
     }
+    if !crate::common::is_whole() {
+        return;
+    }
+
     let queue = json!(compile(&case("quota-cpu")).design.queues.first());
     let fields = queue.as_object().unwrap().keys().map(|key| match key.as_str() {
         "pools" | "quotas" => key.trim_end_matches('s').to_owned(),

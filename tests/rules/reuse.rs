@@ -48,7 +48,8 @@ fn skipped_rules_do_not_depend_on_workloads() {
         assert_eq!(after.diagnostics, fresh.diagnostics, "{code}");
         reused += usize::from(after.counters.rules < fresh.counters.rules);
     }
-    assert!(reused >= 10, "only {reused} compilations skipped a rule");
+    let fewest = if crate::common::is_whole() { 10 } else { 1 };
+    assert!(reused >= fewest, "only {reused} compilations skipped a rule");
 }
 
 #[test]

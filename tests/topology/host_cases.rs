@@ -34,6 +34,12 @@ fn each_case_gets_its_diagnostics() {
             writeln!(out, "  {line}").unwrap();
         }
     }
+    if !crate::common::is_whole() {
+        let snapshot = include_str!(
+            "snapshots/suite__topology__host_cases__each_case_gets_its_diagnostics.snap"
+        );
+        return crate::common::assert_part_of(snapshot, &out);
+    }
     insta::assert_snapshot!(out);
 }
 
