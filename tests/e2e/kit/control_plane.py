@@ -55,12 +55,19 @@ def start(options="", manager=""):
     )
 
 
-def define_kinds(objects):
-    """Creates CRDs without schemas. The Rust tests validate custom resources against the upstream schemas."""
-    served, definitions = kubectl("api-versions").split(), {}
+def plural_of(kind):
+    name = kind.lower()
+    if name.endswith("y") and not name.endswith("ay"):
+        return f"{name[:-1]}ies"
+    return f"{name}es" if name.endswith("s") else f"{name}s"
+
+
+def definitions(objects):
+    """Returns CRDs without schemas. The Rust tests validate custom resources against the upstream schemas."""
+    served, found = kubectl("api-versions").split(), {}
     for item in (item for item in objects if item["apiVersion"] not in served):
         group, version = item["apiVersion"].split("/")
-        plural = f"{item['kind'].lower()}s".replace("policys", "policies")
+        plural = plural_of(item["kind"])
         schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
         spec = {
             "group": group,
@@ -72,9 +79,17 @@ def define_kinds(objects):
             "CustomResourceDefinition", f"{plural}.{group}", apiVersion="apiextensions.k8s.io/v1", spec=spec
         )
         definition["metadata"]["annotations"] = {"api-approved.kubernetes.io": "unapproved"}
-        definitions[plural, group] = definition
-    create(list(definitions.values()))
+        found[plural, group] = definition
+    return list(found.values())
+
+
+def create_definitions(crds):
+    create(crds)
     assert wait(lambda: all(crd["status"]["acceptedNames"]["kind"] for crd in items("crd")))
+
+
+def define_kinds(objects):
+    create_definitions(definitions(objects))
 
 
 def provision_volumes():
