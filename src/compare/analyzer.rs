@@ -65,6 +65,9 @@ pub(super) fn changes(
             versions::DISTRIBUTION,
         );
     }
+    if let [Some(from), Some(to)] = [old, new].map(super::releases::mark) {
+        analyzer.setting(Setting::Mark, "design", [&from, &to], impact::objects::NEW_MARK);
+    }
     if !old_os.is_empty() && !new_os.is_empty() {
         analyzer.setting(Setting::Os, "os", [&old_os, &new_os], versions::OS);
     }
@@ -322,6 +325,13 @@ impl ImpactAnalyzer<'_> {
 
     /// Reports a change in how the same controller divides the bundle, if it needs a manual step.
     fn layout(&mut self) {
+        let prefixes = [self.old, self.new].map(gitops::has_prefix);
+        if !gitops::renamed_units([self.old, self.new]).is_empty() {
+            let names =
+                prefixes.map(|has_prefix| if has_prefix { "with a prefix" } else { "plain" });
+            return self.setting(Setting::Layout, "names", names, gitops::UNITS_RENAMED);
+        }
+
         let fact = match (self.has_units, self.controllers[1]) {
             ([true, false], _) => gitops::UNITS_REMOVED,
             ([false, true], "argocd") => gitops::NEW_ROOT,
@@ -681,6 +691,7 @@ impl ImpactAnalyzer<'_> {
             fact: reason,
             extent: String::new(),
             is_refused: fact.is_some_and(impact::creation::is_refusal),
+            is_released: false,
             is_unchecked: is_unchecked && impact == Impact::Unknown,
             has_user_values,
         });

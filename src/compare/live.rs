@@ -12,6 +12,7 @@ use super::drift::is_managed_by_aic;
 use super::fields::{Field, KEYS, Path, Step, name};
 use super::impact::{self, Impact};
 use super::objects::kind_of;
+use crate::generate::lower::owner;
 use crate::k8s::manifests::bundled::Object;
 use crate::k8s::manifests::identity::ObjectId;
 use crate::k8s::manifests::pods::quantity;
@@ -24,9 +25,11 @@ const FORCE: &str =
 const REMAINS: &str = "remove the field manually, because applying the bundle does not remove it";
 const RECREATE: &str = "the field is immutable, so delete the object and apply the bundle again";
 const FOREIGN: &str =
-    "is not managed by aic, and the bundle would take it over; add `namespaces` to `existing`";
-const TAKEN: &str = "is not managed by aic, and the bundle would take it over; rename or remove \
+    "is not managed by aic, so `install.sh` stops; add `namespaces` to `existing`";
+const TAKEN: &str = "is not managed by aic, so `install.sh` stops; rename or remove \
     its declaration";
+const OTHER: &str =
+    "belongs to another design; rename its declaration, or follow `aic rollout` after a rename";
 const DELETE: &str = "is no longer in the design; delete the object";
 
 /// The field manager names of interactive tools. All other managers are treated as controllers,
@@ -58,6 +61,7 @@ pub(crate) fn compare_with_coverage(
     let live = by_identity(objects);
     let kinds = BTreeSet::from_iter(live.keys().map(ObjectId::resource));
     let desired = objects_of_bundle(design)?;
+    let design_name = owner::name(&c.design);
     // Missing objects are expected before the first bundle is applied.
     let is_first = live.keys().any(|id| id.is(crate::k8s::manifests::kinds::NAMESPACE))
         && !objects.iter().any(is_managed_by_aic)
@@ -66,7 +70,10 @@ pub(crate) fn compare_with_coverage(
     let (mut out, mut unapplied) = (Vec::new(), Vec::new());
     for (id, object) in desired.iter().filter(|(id, _)| kinds.contains(&id.resource())) {
         let mut found = Vec::new();
-        compare_object(&id.to_string(), object, live.get(id).copied(), &mut found);
+        match live.get(id).filter(|own| is_of_other_design(own, &design_name)) {
+            Some(other) => found.push(Drift::for_object(&id.to_string(), None, Some(other), OTHER)),
+            None => compare_object(&id.to_string(), object, live.get(id).copied(), &mut found),
+        }
 
         // No field manager owns what the first bundle would add.
         let is_new = |drift: &mut Drift| {
@@ -80,7 +87,7 @@ pub(crate) fn compare_with_coverage(
         }
         out.extend(found.into_iter().map(|drift| without_secrets(id, drift)));
     }
-    out.extend(orphaned_objects(&live, &desired));
+    out.extend(orphaned_objects(&live, &desired, &design_name));
     out.extend(super::hosts::compare(c, objects));
     out.order_by(|a, b| a.object.cmp(&b.object));
     let compared = live
@@ -124,10 +131,12 @@ fn without_secrets(id: &ObjectId, mut drift: Drift) -> Drift {
 fn orphaned_objects(
     live: &BTreeMap<ObjectId, &Value>,
     desired: &BTreeMap<ObjectId, Object>,
+    design: &str,
 ) -> Vec<Drift> {
     let mut orphans = Vec::new();
     for (id, object) in live {
-        if is_managed_by_aic(object) && !desired.contains_key(id) {
+        let is_ours = is_managed_by_aic(object) && !is_of_other_design(object, design);
+        if is_ours && !desired.contains_key(id) {
             orphans.push(without_secrets(
                 id,
                 Drift::for_object(&id.to_string(), None, Some(object), DELETE),
@@ -140,7 +149,11 @@ fn orphaned_objects(
 /// Adds the drift between a desired object and its `live` version.
 fn compare_object(name: &str, object: &Object, live: Option<&Value>, out: &mut Vec<Drift>) {
     match live {
-        Some(live) if kind_of(live) == "Namespace" && !is_managed_by_aic(live) => {
+        Some(live)
+            if kind_of(live) == "Namespace"
+                && !is_managed_by_aic(live)
+                && owner::of(live).is_none() =>
+        {
             out.push(Drift::for_object(name, None, Some(live), FOREIGN))
         }
         Some(live) if kind_of(live).ends_with("Queue") && is_foreign(&object.value, live) => {
@@ -151,6 +164,10 @@ fn compare_object(name: &str, object: &Object, live: Option<&Value>, out: &mut V
         None if kind_of(&object.value) == "Node" => {}
         None => out.push(Drift::for_object(name, Some(&object.value), None, APPLY)),
     }
+}
+
+fn is_of_other_design(object: &Value, design: &str) -> bool {
+    owner::of(object).is_some_and(|name| name != design)
 }
 
 fn is_foreign(desired: &Value, live: &Value) -> bool {
@@ -177,7 +194,11 @@ fn objects_of_dump(dump: &str) -> Result<Vec<Value>, String> {
 fn objects_of_bundle(design: &Side) -> Result<BTreeMap<ObjectId, Object>, String> {
     let mut out = BTreeMap::new();
     for path in design.paths.iter().filter(|path| BundlePath(path).holds_objects()) {
-        let objects = design.source(path)?.objects()?;
+        let mut objects = design.source(path)?.objects()?;
+        // An object of an earlier release lacks the mark, which is no drift.
+        for object in &mut objects {
+            owner::unmark(std::sync::Arc::make_mut(&mut object.value));
+        }
         out.extend(objects.into_iter().filter_map(|object| Some((object.id()?, object))));
     }
     Ok(out)

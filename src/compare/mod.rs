@@ -16,11 +16,13 @@ mod drift;
 pub mod fields;
 mod files;
 mod flat_map;
+mod hand_over;
 mod holders;
 mod hosts;
 pub mod impact;
 pub mod live;
 mod machines;
+mod needs;
 mod node_labels;
 pub mod objects;
 mod plan;
@@ -154,6 +156,14 @@ pub struct Comparison {
     #[serde(skip)]
     addon_steps: rollout::AddonSteps,
     #[serde(skip)]
+    old_releases: rollout::OldReleases,
+    /// Whether the Flux Kustomizations of the new bundle have a prefix.
+    #[serde(skip)]
+    has_prefixed_units: bool,
+    /// The old Flux Kustomizations whose objects pass to Kustomizations with other names.
+    #[serde(skip)]
+    renamed_units: Vec<String>,
+    #[serde(skip)]
     claim_users: Vec<rollout::ClaimUser>,
     #[serde(skip)]
     rail_agents: rollout::RailAgents,
@@ -200,6 +210,9 @@ pub struct Change {
     /// Whether the setting applies only at creation, so that no command can change it.
     #[serde(skip)]
     is_refused: bool,
+    /// Whether the object or release becomes `existing`, and so stays in the cluster.
+    #[serde(skip)]
+    is_released: bool,
     /// Whether the change is to Helm values that the user wrote.
     #[serde(skip)]
     has_user_values: bool,
@@ -294,6 +307,9 @@ impl Comparison {
             labels_nodes: sides[1].read("kubernetes/nodes/apply.sh").is_some(),
             label_steps: rollout::LabelSteps::between(&self, sides),
             addon_steps: rollout::AddonSteps::between(&self, sides),
+            old_releases: rollout::OldReleases::between(&self, sides),
+            has_prefixed_units: impact::gitops::has_prefix(sides[1]),
+            renamed_units: impact::gitops::renamed_units(sides),
             ..self
         }
     }
@@ -329,10 +345,11 @@ fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, Stri
     let maps = [old.json("aic.map.json")?, new.json("aic.map.json")?];
 
     let mut changes = analyzer::changes(old, new, [&before, &after], &maps, texts)?;
+    hand_over::release(&mut changes, [old, new], [&before, &after]);
     let lost = if changes.is_empty() {
         Vec::new()
     } else {
-        provides::losses([old, new], [&before, &after])?
+        provides::losses([old, new], [&before, &after], &changes)?
     };
     released::keep_impacts(&lost, &mut changes);
     changes.order_by(|a, b| b.impact.cmp(&a.impact).then_with(|| a.file.cmp(&b.file)));
@@ -351,6 +368,9 @@ fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, Stri
         labels_nodes: false,
         label_steps: Default::default(),
         addon_steps: Default::default(),
+        old_releases: Default::default(),
+        has_prefixed_units: false,
+        renamed_units: Vec::new(),
         claim_users: Vec::new(),
         rail_agents: Default::default(),
         interrupted_servers: rollout::interrupted_servers(&changes, new),

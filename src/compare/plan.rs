@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use super::flat_map::FlatMap;
 use crate::k8s::manifests::pods::quantity;
-use crate::language::design::{Distribution, HostRole, Profile, Word as _};
+use crate::language::design::{Distribution, Existing, HostRole, Profile, Word as _};
 
 /// The contents of `plan.json`.
 #[derive(Debug, Default, Deserialize)]
@@ -22,6 +22,8 @@ pub struct Plan {
     pub(super) dra_devices: Vec<DraDevices>,
     pub(super) charts: Vec<crate::generate::lower::plan::charts::Chart>,
     pub(super) admission_plugins: String,
+    /// Empty in plans before 0.8.0.
+    existing: Vec<String>,
     pub cluster: Cluster,
     pub hosts: Vec<Host>,
     pub pools: Vec<Pool>,
@@ -290,6 +292,10 @@ pub(super) struct DraDevice {
 }
 
 impl Plan {
+    pub(super) fn has_existing(&self, component: Existing) -> bool {
+        self.existing.iter().any(|own| own == component.as_str())
+    }
+
     pub(super) fn ceph(&self) -> Option<&Storage> {
         self.storage.iter().find(|storage| storage.kind == "ceph")
     }

@@ -6,8 +6,9 @@ use serde_json::Value;
 
 use super::Side;
 use super::impact::{Fact, gitops, overrides, releases as facts};
+use crate::generate::lower::install::inventory::{self, Entry};
 use crate::k8s::manifests::bundled::Object;
-use crate::support::base::bundle_path::{Area, BundlePath, KUSTOMIZATION};
+use crate::support::base::bundle_path::{Area, BundlePath, KUSTOMIZATION, PLAN};
 use crate::support::base::folder::Folder;
 use crate::support::base::version::Version;
 
@@ -51,6 +52,48 @@ const SCRIPT: &str = "install/install.sh";
 
 /// The Helm releases of a bundle, by name.
 pub(crate) fn releases(side: &Side) -> BTreeMap<String, Release> {
+    let mut out = match contents(side) {
+        Some(entries) => entries.iter().filter_map(of_entry).collect(),
+        None => in_commands(side),
+    };
+
+    let sources = flux_sources(side);
+    for object in LISTS.into_iter().flat_map(|file| side.objects(file)) {
+        out.extend(listed(&object.value, &sources).map(|release| (object.name().into(), release)));
+    }
+
+    for (name, release) in out.iter_mut().filter(|(_, own)| own.values.is_empty()) {
+        release.values = side.read(&gitops::values_file(name)).unwrap_or_default();
+    }
+    out
+}
+
+/// `None` for a bundle from before version 0.8.
+fn contents(side: &Side) -> Option<Vec<Entry>> {
+    Some(inventory::read(&side.read(inventory::PATH)?))
+}
+
+/// The name with which a bundle marks its objects, which is empty before version 0.8.
+pub(super) fn mark(side: &Side) -> Option<String> {
+    match contents(side) {
+        Some(entries) => entries.into_iter().find(|own| own.form == "design").map(|own| own.name),
+        None => side.paths.contains(PLAN).then(String::new),
+    }
+}
+
+fn of_entry(entry: &Entry) -> Option<(String, Release)> {
+    if !entry.is_chart() || entry.installer != inventory::SCRIPT {
+        return None;
+    }
+
+    // Helm only renders a chart of CRDs, so it has no namespace.
+    let namespace = if entry.form == "release" { &*entry.namespace } else { "" };
+    let parts = [&*entry.repository, &entry.chart, &entry.version, namespace];
+    Some((entry.name.clone(), Release::new(parts, String::new())))
+}
+
+/// Before version 0.8, only the commands named the releases.
+fn in_commands(side: &Side) -> BTreeMap<String, Release> {
     let mut out = BTreeMap::new();
     for line in commands(side).lines() {
         // Helm only renders a chart of CRDs, and kubectl applies it.
@@ -63,15 +106,9 @@ pub(crate) fn releases(side: &Side) -> BTreeMap<String, Release> {
         if let [name, chart, ..] = words[..]
             && (!out.contains_key(name) || !option("--namespace").is_empty())
         {
-            let values = side.read(&gitops::values_file(name)).unwrap_or_default();
             let parts = [option("--repo"), chart, option("--version"), option("--namespace")];
-            out.insert(name.to_owned(), Release::new(parts, values));
+            out.insert(name.to_owned(), Release::new(parts, String::new()));
         }
-    }
-
-    let sources = flux_sources(side);
-    for object in LISTS.into_iter().flat_map(|file| side.objects(file)) {
-        out.extend(listed(&object.value, &sources).map(|release| (object.name().into(), release)));
     }
     out
 }
@@ -90,6 +127,11 @@ fn flux_sources(side: &Side) -> Vec<Object> {
 
 /// The tags of the add-ons that are directories of Git repositories instead of charts, by name.
 fn git_tags(side: &Side) -> BTreeMap<String, String> {
+    if let Some(entries) = contents(side) {
+        let remotes = entries.into_iter().filter(Entry::is_remote);
+        return remotes.map(|entry| (entry.name, entry.version)).collect();
+    }
+
     let script = commands(side);
     let sources = flux_sources(side);
     let applications = side.objects(LISTS[2]);

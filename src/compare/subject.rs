@@ -28,6 +28,8 @@ pub(super) enum Setting {
     Distribution,
     Os,
     Gitops,
+    /// The name with which the design marks its objects.
+    Mark,
     /// How the GitOps controller divides the bundle.
     Layout,
     /// Missing or edited files.
@@ -51,6 +53,7 @@ impl fmt::Display for Setting {
             Self::Distribution => f.write_str("Cluster distribution"),
             Self::Os => f.write_str("Cluster os"),
             Self::Gitops => f.write_str("Cluster gitops"),
+            Self::Mark => f.write_str("Cluster owner"),
             Self::Layout => f.write_str("Cluster gitops layout"),
             Self::OldBundle => f.write_str("Old bundle"),
             Self::Holders(held) => write!(f, "Hosts of {held}"),

@@ -109,7 +109,7 @@ fn the_quota_for_claims_is_applied_before_the_claims() {
     assert!(quotas.iter().any(|quota| quota["metadata"]["namespace"] == "s01"));
 
     let script = &bundle["install/install.sh"];
-    let steps = ["-k ../kubernetes/namespaces", "-k ../kubernetes/storage"];
+    let steps = ["apply kubernetes/namespaces", "apply kubernetes/storage"];
     assert!(steps.map(|step| script.find(step).unwrap()).is_sorted());
 }
 

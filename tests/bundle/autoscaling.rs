@@ -106,7 +106,7 @@ fn the_replicas_pass_before_anything_is_applied() {
     }
     assert_order(
         &built(&scaled)["install/install.sh"],
-        ["sh replicas.sh", "-k ../kubernetes/workloads"],
+        ["sh replicas.sh", "owned.sh apply kubernetes/workloads"],
     );
 
     let more = with_edits(&scaled, &[("max = 12", "max = 14")]);
@@ -127,7 +127,7 @@ fn with_gitops_the_review_warns_of_a_push_without_the_hand_over() {
 fn the_old_metrics_provider_goes_before_the_new_one_comes() {
     let [hpa, keda] = ["", KEDA].map(|settings| design(settings, &[HTTP, REQUESTS]));
     for (old, new, release) in [(&hpa, &keda, "prometheus-adapter"), (&keda, &hpa, "keda")] {
-        let uninstall = format!("helm uninstall {release} ");
+        let uninstall = format!("/{release}\n");
         assert_order(&commands(&compared(old, new)), ["replicas.sh", &uninstall, "install.sh"]);
     }
 }

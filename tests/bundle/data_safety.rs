@@ -155,7 +155,7 @@ fn leaving_flux_needs_a_hand_over() {
     project.run("diff build cluster.aic --allow rebuild", 0);
     assert!(project.run("rollout build cluster.aic", 0).contains("\nflux uninstall\n"));
     let file = "build/install/flux/kustomizations.yaml";
-    project.write(file, project.read(file).replace("Orphan", "MirrorPrune"));
+    project.write(file, project.read(file).replace("name: aic-", "name: "));
     assert!(project.run("diff build cluster.aic --allow rebuild", 1).contains(": data-loss:"));
 }
 

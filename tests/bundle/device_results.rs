@@ -11,7 +11,10 @@ use crate::common::*;
 
 pub fn digest(text: &str) -> String {
     let mut hash = Sha256::new();
-    for line in text.lines().filter(|line| !line.trim_start().starts_with('#')) {
+
+    // No recorded program reads comments or the owner's label.
+    let is_ignored = |line: &str| line.starts_with('#') || line.starts_with("aic.local/design: ");
+    for line in text.lines().filter(|line| !is_ignored(line.trim_start())) {
         hash.update(format!("{line}\n"));
     }
     format!("{:x}", hash.finalize())

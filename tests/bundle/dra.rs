@@ -149,7 +149,7 @@ fn another_number_of_gpus_replaces_the_pods() {
     let [old, new] =
         [old, new].map(|files| with_file(&files, "cluster.lock", "aic-lock 1 defaults 4\n"));
     let steps = commands(&compared(&old, &new));
-    assert!(steps.contains("resourceclaimtemplate serve-devices "), "{steps}");
+    assert!(steps.contains("delete resourceclaimtemplate/serve/serve-devices"), "{steps}");
     assert!(steps.contains("rollout restart deployment.apps/serve"), "{steps}");
 }
 
@@ -161,10 +161,13 @@ fn gpu_pods_stop_before_their_allocator_changes() {
     for [old, new] in [[&plugin, &dra], [&dra, &plugin]] {
         let steps = commands(&compared(&project(old), &project(new)));
         let order =
-            ["release-gpus gpu-0-node", "-k kubernetes/workloads/serve", "uncordon gpu-0-node"];
+            ["release-gpus gpu-0-node", "apply kubernetes/workloads/serve", "uncordon gpu-0-node"];
         assert!(order.map(|text| steps.find(text).expect(&steps)).is_sorted(), "{steps}");
 
         let (cordoned, _) = steps.split_once(order[2]).unwrap();
-        assert_eq!(cordoned.contains("delete daemonset --all -n nvidia-dra"), *old == dra);
+        assert_eq!(
+            cordoned.contains("delete daemonset -l app.kubernetes.io/instance="),
+            *old == dra
+        );
     }
 }

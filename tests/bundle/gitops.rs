@@ -67,6 +67,10 @@ fn locked(design: &StringMap) -> StringMap {
     with_file(design, "cluster.lock", "aic-lock 1 defaults 4\n")
 }
 
+fn sixth(design: &StringMap) -> StringMap {
+    with_file(design, "cluster.lock", "aic-lock 1 defaults 6\n")
+}
+
 fn built(design: &StringMap) -> StringMap {
     build_bundle(&checked(design))
 }
@@ -97,11 +101,11 @@ fn access_rules_and_workloads_wait_only_for_what_they_need() {
     let bundle = built(&design("flux", &[WEB, PREP]));
     let needs = |name| Vec::from_iter(ancestors(&bundle, KUSTOMIZATIONS, name));
 
-    assert_eq!(needs("policy"), ["namespaces"]);
-    assert_eq!(needs("workload-web"), ["namespaces", "policy", "runtime"]);
+    assert_eq!(needs("aic-policy"), ["aic-namespaces"]);
+    assert_eq!(needs("aic-workload-web"), ["aic-namespaces", "aic-policy", "aic-runtime"]);
     assert_eq!(
-        needs("workload-prep"),
-        ["namespaces", "operators", "policy", "runtime", "scheduling"]
+        needs("aic-workload-prep"),
+        ["aic-namespaces", "aic-operators", "aic-policy", "aic-runtime", "aic-scheduling"]
     );
     assert!(documents(&bundle, KUSTOMIZATIONS).iter().all(|own| own["spec"]["wait"] == false));
 
@@ -127,7 +131,7 @@ fn the_root_waits_for_no_workload() {
 
 #[test]
 fn a_directory_without_objects_keeps_its_unit() {
-    for design in [design("flux", &[]), locked(&design("flux", &[]))] {
+    for design in [sixth(&design("flux", &[])), locked(&design("flux", &[]))] {
         let bundle = built(&design);
         for name in ["gateways", "workloads"] {
             assert_eq!(named(&bundle, KUSTOMIZATIONS, name)["spec"]["prune"], true);
@@ -145,7 +149,7 @@ fn a_job_is_submitted_once_and_does_not_expire() {
     let removes_expiry =
         |patch: &Value| patch["spec"] == json!({ "ttlSecondsAfterFinished": null });
 
-    let flux = named(&built(&design("flux", &[OWN])), KUSTOMIZATIONS, "workload-own");
+    let flux = named(&built(&design("flux", &[OWN])), KUSTOMIZATIONS, "aic-workload-own");
     let flux = patches(&flux["spec"]["patches"]);
     assert!(removes_expiry(&flux[0]));
     assert_eq!(
@@ -161,8 +165,8 @@ fn a_job_is_submitted_once_and_does_not_expire() {
 #[test]
 fn a_runtime_exists_before_its_trainjob() {
     let trains = design("flux", &[FIT]);
-    let needs = ancestors(&built(&trains), KUSTOMIZATIONS, "workload-fit");
-    assert!(needs.contains("prepare-workload-fit"));
+    let needs = ancestors(&built(&trains), KUSTOMIZATIONS, "aic-workload-fit");
+    assert!(needs.contains("aic-prepare-workload-fit"));
 
     let needs = ancestors(&built(&locked(&trains)), KUSTOMIZATIONS, "workloads");
     assert!(needs.contains("prepare-workloads"));
@@ -251,7 +255,7 @@ fn an_edited_job_is_deleted_after_the_push() {
         assert!(change.why.unwrap().contains("leaves the existing job"), "{:?}", change.why);
 
         let script = commands(&comparison);
-        let steps = ["push the bundle", "kubectl delete job prep"];
+        let steps = ["push the bundle", "delete job/team/prep"];
         assert!(steps.map(|step| script.find(step).expect(&script)).is_sorted(), "{script}");
     }
 }
@@ -272,7 +276,7 @@ fn removing_a_workloads_unit_loses_no_data() {
 #[test]
 fn adopting_units_disturbs_nothing_and_leaving_them_needs_a_hand_over() {
     for controller in some(CONTROLLERS, 5) {
-        let new = design(controller, &[WEB, PREP]);
+        let new = sixth(&design(controller, &[WEB, PREP]));
 
         let forward = compared(&locked(&new), &new);
         // The newer generations also upgrade two charts.
@@ -300,4 +304,32 @@ fn an_object_that_moves_to_another_unit_is_handed_over() {
         let script = commands(&comparison);
         assert!(script.contains("workload-own") && script.contains("workload-other"), "{script}");
     }
+}
+
+#[test]
+fn flux_units_have_a_prefix_and_objects() {
+    let files = design("flux, names { git_source = \"platform\" }", &[WEB]);
+    let bundle = built(&files);
+
+    for unit in documents(&bundle, KUSTOMIZATIONS) {
+        let name = unit["metadata"]["name"].as_str().unwrap();
+        assert!(name.starts_with("aic-"), "{name}");
+        assert_eq!(unit["spec"]["sourceRef"]["name"], "platform");
+
+        let (_, directory) = unit["spec"]["path"].as_str().unwrap().split_once("build/").unwrap();
+        let listing = documents(&bundle, &format!("{directory}/kustomization.yaml"));
+        assert!(!items(&listing[0]["resources"]).is_empty(), "{name} is empty");
+    }
+}
+
+#[test]
+fn old_flux_units_are_suspended_before_the_merge_renames_them() {
+    let new = design("flux", &[WEB]);
+    let comparison = compared(&sixth(&new), &new);
+    assert_eq!(comparison.worst(), Impact::Rebuild);
+
+    let script = commands(&comparison);
+    let steps = ["workload-web -n flux-system", "push the bundle"];
+    assert!(steps.map(|step| script.find(step).expect(&script)).is_sorted(), "{script}");
+    assert!(script.contains("suspend") && !script.contains("owned.sh delete"), "{script}");
 }

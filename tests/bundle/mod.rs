@@ -22,6 +22,7 @@ mod node_labels;
 pub mod openapi;
 mod other_software;
 pub mod other_versions;
+mod ownership;
 mod platforms;
 pub mod provision;
 pub mod rails;

@@ -100,7 +100,8 @@ fn the_last_label_is_removed_and_the_node_stays() {
         assert!(comparison.changes.iter().all(|own| own.impact == Impact::None));
 
         let commands = commands(&comparison);
-        let removal = format!("kubectl label nodes {nodes} nvidia.com/device-plugin.config-");
+        let removal =
+            format!("label nodes {nodes} aic.local/design- nvidia.com/device-plugin.config-");
         assert!(commands.contains(&removal) && !commands.contains("delete node"), "{commands}");
     }
 }

@@ -112,18 +112,26 @@ fn install_script_asks_before_it_changes_anything() {
     let dir = tempfile::tempdir().unwrap();
     let script = dir.path().join("install.sh");
     std::fs::write(&script, &bundle_of("starter")["install/install.sh"]).unwrap();
-    // The functions stand in for the programs, and print their arguments.
+    std::fs::write(dir.path().join("needs.tsv"), "").unwrap();
+
+    // The stand-ins print their names and arguments. `.ci/e2e ownership` runs the real scripts.
+    for name in ["plan.sh", "owned.sh"] {
+        std::fs::write(dir.path().join(name), "echo \"ran $0 $*\"").unwrap();
+    }
     let run = |options: &str| {
-        let stubs = "kubectl() { echo \"kubectl $*\"; }; helm() { echo helm; }";
-        let command = format!("{stubs}; set -- {options}; . \"$0\"");
-        let output = Command::new("sh").args(["-c", &command]).arg(&script).output().unwrap();
+        let output = Command::new("sh").arg(&script).args(options.split_whitespace()).output();
+        let output = output.unwrap();
         (output.status.success(), String::from_utf8(output.stdout).unwrap())
     };
+
     let (is_ok, output) = run("");
-    assert!(!is_ok && output.contains("current-context") && !output.contains("apply"), "{output}");
+    assert!(!is_ok && output.contains("Nothing was installed"), "{output}");
+    assert_eq!(output.matches("ran ").count(), 1, "{output}");
+    assert_eq!(run("--plan --yes"), (true, "ran plan.sh \n".into()));
+
     let (is_ok, output) = run("--list");
     assert!(
-        is_ok && output.contains("kubernetes/workloads") && !output.contains("kubectl"),
+        is_ok && output.contains("kubernetes/workloads") && !output.contains("ran "),
         "{output}"
     );
 }

@@ -66,11 +66,11 @@ fn a_student_loses_access_before_any_limit() {
 
     let (_, script, _) = aic(dir.path(), &["rollout", "build", "--script"]);
     let steps = [
-        "b-user -n b",
-        "kubectl apply",
+        "/b/b-user",
+        "owned.sh apply",
         "stop-jobs b",
         "copy the data",
-        "delete namespace b",
+        "delete namespace/b",
         "delete clusterqueue",
     ];
     assert!(steps.map(|step| script.find(step).expect(&script)).is_sorted(), "{script}");
@@ -118,7 +118,7 @@ fn with_gitops_a_students_jobs_stop_before_the_controller_prunes_their_limits() 
     std::fs::write(dir.path().join("students.csv"), "id,gpus\na,1\n").unwrap();
 
     let (_, script, _) = aic(dir.path(), &["rollout", "build", "--script"]);
-    let steps = ["b-user -n b", "stop-jobs b", "push the bundle", "delete namespace b"];
+    let steps = ["/b/b-user", "stop-jobs b", "push the bundle", "delete namespace/b"];
     assert!(steps.map(|step| script.find(step).expect(&script)).is_sorted(), "{script}");
 }
 

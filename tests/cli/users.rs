@@ -287,7 +287,7 @@ fn a_live_comparison_names_what_the_bundle_would_add_or_take_over() {
     let design = format!("{SHARED}queue main {{ pool = gpus, gpus = 8 }}\n");
     let dir = directory(&[("cluster.aic", &design), ("dump.yaml", &dump)]);
     let (_, out, errors) = aic(dir.path(), &["diff", "--live", "dump.yaml"]);
-    assert!(out.contains("would take it over") && !out.contains("delete"), "{out}{errors}");
+    assert!(out.contains("`install.sh` stops") && !out.contains("delete"), "{out}{errors}");
     assert!(out.contains("would add") && out.contains("nvidia-gpus"), "{out}");
 }
 

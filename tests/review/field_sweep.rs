@@ -385,7 +385,7 @@ fn another_host_operating_system_is_reported() {
     let new = with_edits(&example("starter"), &[("distribution = kubeadm", "os = ubuntu_22_04")]);
     let comparison = diff(crate::common::bundle_of("starter"), &build_bundle(&checked(&new)));
     assert_eq!(comparison.worst(), Impact::Reboot);
-    assert!(rollout::steps(&comparison)[0].commands[1].contains("new operating system"));
+    assert!(rollout::steps(&comparison)[1].commands[1].contains("new operating system"));
 }
 
 fn steps_for(files: &StringMap, edit: (&str, &str)) -> Vec<rollout::Step> {
@@ -422,7 +422,7 @@ fn rollouts_use_the_commands_of_the_distribution_and_the_group_of_a_kind() {
     let job = &volcano["cluster.aic"][volcano["cluster.aic"].find("workload seeds").unwrap()..];
     let head = job.lines().next().unwrap();
     let changed = commands(steps_for(&volcano, (head, &head.replacen('{', "{ restarts = 7\n", 1))));
-    assert!(changed.contains("kubectl delete job.batch.volcano.sh seeds-0"), "{changed}");
+    assert!(changed.contains("delete job.batch.volcano.sh/vision/seeds-0"), "{changed}");
 }
 
 #[test]
@@ -454,9 +454,9 @@ fn a_move_between_flux_kustomizations_has_a_hand_over() {
     let comparison = diff(&old, new);
     assert_eq!(comparison.worst(), Impact::Recreate);
     assert!(
-        rollout::steps(&comparison)[0]
+        rollout::steps(&comparison)[1]
             .commands
-            .contains(&"flux reconcile kustomization rails".to_owned())
+            .contains(&"flux reconcile kustomization aic-rails".to_owned())
     );
 }
 

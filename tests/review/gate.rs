@@ -129,9 +129,9 @@ fn patches_and_the_hosts_that_hold_data_are_judged() {
             "hosts = app, os { packages = \"htop\", files { \"/etc/motd\" = \"Hello\" } } }",
         ),
         ("read_write_once", "read_write_once, snapshots { every = 1d, keep = 7 }"),
-        ("workload idle", "// workload idle"),
     ];
     assert_passes("none", &harmless);
+    assert_stops("none", &[("workload idle", "// workload idle", "Namespace idle")]);
 }
 
 #[test]

@@ -166,7 +166,7 @@ fn a_job_that_needs_a_host_in_maintenance_does_not_block_the_build() {
 #[test]
 fn a_driver_restarts_in_batches() {
     let phrases = [
-        "-k kubernetes/gpu",
+        "apply kubernetes/gpu",
         "checkpoints",
         "driver r-gpu-0\n",
         "driver r-gpu-1 r-gpu-2 r-gpu-3",
@@ -472,19 +472,19 @@ fn a_renamed_service_starts_before_the_gateway_switches() {
     assert_order(
         &steps,
         &[
-            "-f kubernetes/namespaces/chat.yaml",
+            "apply kubernetes/namespaces/chat.yaml",
             "kubectl create secret generic chat-keys -n chat",
             "kubectl get secret chat-keys -n chat",
-            "-k kubernetes/workloads/chat",
+            "apply kubernetes/workloads/chat",
             "kubectl rollout status deployment/chat -n chat",
-            "-k kubernetes/gateways",
+            "apply kubernetes/gateways",
             "ready.sh",
-            "kubectl delete deployment llm",
+            "delete deployment/llm/llm",
         ],
     );
 
     let text = rollout::markdown(&steps, "");
-    assert_eq!(text.matches("-k kubernetes/gateways").count(), 1, "{text}");
+    assert_eq!(text.matches("apply kubernetes/gateways").count(), 1, "{text}");
     assert!(!text.contains("Outage") && !text.contains("too few GPUs"), "{text}");
 }
 
@@ -505,7 +505,7 @@ fn an_outage_that_cannot_be_avoided_is_announced() {
     let readme = include_str!("../designs/readme/cluster.aic");
     assert_order(
         &steps(readme, &[("07-20", "07-27")]),
-        &["Outage: Deployment notebook/notebook", "kubectl apply"],
+        &["Outage: Deployment notebook/notebook", "owned.sh apply"],
     );
     assert!(!rollout::markdown(&steps(&design, &[("a:1", "a:2")]), "").contains("Outage"));
 }

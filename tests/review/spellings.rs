@@ -130,7 +130,7 @@ proptest! {
 fn a_claim_is_deleted_in_the_namespace_of_its_kustomization() {
     let Review { deletions, losses, .. } = review(PLAIN, PLAIN, ("name: data", "name: other"));
     assert_eq!((deletions.len(), losses), (1, 1));
-    assert!(deletions[0].contains("-n app "), "{deletions:?}");
+    assert!(deletions[0].ends_with("/app/data"), "{deletions:?}");
 }
 
 #[test]

@@ -72,6 +72,7 @@ pub(crate) const GUIDES: &[Guide] = guides![
     "reference/patches",
     "reference/manifests",
     "reference/bundle",
+    "reference/ownership",
     "reference/preflight",
     "reference/review-rules",
     "reference/rollouts",

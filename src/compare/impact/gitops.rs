@@ -6,7 +6,7 @@ use super::{Fact, Impact, When};
 use crate::compare::Side;
 use crate::compare::fields::{Field, Step};
 use crate::generate::lower::install::contents;
-use crate::generate::lower::install::units::workload_unit;
+use crate::generate::lower::install::units::{PREFIX, workload_unit};
 use crate::plan::objects::owners::REPLICAS;
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::folder::Folder;
@@ -58,6 +58,14 @@ pub static UNITS_REMOVED: &Fact = &Fact::new(
     the steps that prevent this",
     "docs/gitops.md",
 );
+pub static UNITS_RENAMED: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::Rebuild,
+    "Flux would prune the objects of the old Kustomizations; `aic rollout` prints the step that \
+    prevents this before you merge",
+    "docs/gitops.md",
+);
 static SUBMITTED_ONCE: &Fact = &Fact::new(
     &[],
     "",
@@ -97,10 +105,24 @@ pub fn of_edit([old, object]: [&Value; 2], fact: &'static Fact) -> &'static Fact
 pub fn has_units(side: &Side) -> bool {
     // Only that layout has a Kustomization `workloads` that waits for no other.
     side.paths.contains(UNITS)
+        || has_prefix(side)
         || side
             .objects(KUSTOMIZATIONS)
             .iter()
             .any(|own| own.name() == "workloads" && own.spec()["dependsOn"].is_null())
+}
+
+/// Whether the names of the Flux Kustomizations have a prefix.
+pub(crate) fn has_prefix(side: &Side) -> bool {
+    side.objects(KUSTOMIZATIONS).first().is_some_and(|own| own.name().starts_with(PREFIX))
+}
+
+/// The old Kustomizations, if all of them get other names.
+pub(crate) fn renamed_units([old, new]: [&Side; 2]) -> Vec<String> {
+    if !new.paths.contains(KUSTOMIZATIONS) || has_prefix(old) == has_prefix(new) {
+        return Vec::new();
+    }
+    old.objects(KUSTOMIZATIONS).iter().map(|own| own.name().to_owned()).collect()
 }
 
 /// The name of the Kustomization or unit that applies a file of `kubernetes/`.
@@ -126,8 +148,8 @@ pub fn is_delivery_setting(file: &str, field: &Field) -> bool {
             || is_annotation && field.path.starts_with("metadata"))
 }
 
-/// Whether deleting this object deletes objects that the comparison does not report. A workload's
-/// unit has the policy `MirrorPrune`, and its objects leave the bundle together with it.
+/// Whether deleting this object deletes objects that the comparison does not report. A unit
+/// can have the policy `MirrorPrune`, and its objects leave the bundle together with it.
 pub fn cascades(object: &Value) -> bool {
     object["kind"] == "Kustomization"
         && object["spec"]["prune"] == true
@@ -136,9 +158,10 @@ pub fn cascades(object: &Value) -> bool {
 }
 
 fn is_unit(object: &Value) -> bool {
+    let name = object["metadata"]["name"].as_str().unwrap_or_default();
     let path = object["spec"]["path"].as_str().unwrap_or_default();
     object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "aic"
-        && path.contains("/kubernetes/workloads/")
+        && (path.contains("/kubernetes/workloads/") || name.starts_with(PREFIX))
 }
 
 const INSTALLERS: &[&str] = &[

@@ -22,7 +22,7 @@ mod services;
 mod volumes;
 mod world;
 
-use super::{Plan, Side};
+use super::{Change, Plan, Side};
 use facts::Facts;
 pub(crate) use facts::Topic;
 pub(super) use facts::{Lost, Source};
@@ -37,12 +37,16 @@ pub(super) fn default_class(side: &Side) -> Option<String> {
 }
 
 /// What the old bundle provides and the new one does not.
-pub(super) fn losses(sides: [&Side; 2], plans: [&Plan; 2]) -> Result<Vec<Lost>, String> {
+pub(super) fn losses(
+    sides: [&Side; 2],
+    plans: [&Plan; 2],
+    changes: &[Change],
+) -> Result<Vec<Lost>, String> {
     if sides[0].paths.is_empty() {
         return Ok(Vec::new());
     }
 
-    let objects = world::read(sides)?;
+    let objects = world::read_with_released(sides, changes)?;
     let worlds = [0, 1].map(|age| World::new(&objects[age], sides[age], plans[age]));
     let [old, new] = &worlds;
 
@@ -66,10 +70,35 @@ pub(super) fn losses(sides: [&Side; 2], plans: [&Plan; 2]) -> Result<Vec<Lost>, 
     }
     let mut losses = Vec::from_iter(hosts::renumbered(old, new));
     losses.extend(facts[0].lost_in(&facts[1]));
+    losses.extend(removed_namespaces(old, new, &losses));
     losses.extend(local_data::losses(old, new));
     losses.extend(charts::losses(old, new));
     losses.extend(flows::losses(old, new));
     // Within a topic, what is gone comes before what is reduced.
     losses.sort_by_key(|lost| (lost.topic.clone(), lost.new.is_some()));
     Ok(losses)
+}
+
+/// A namespace can have objects that no bundle knows, so its deletion is a loss even if it takes
+/// nothing that is declared.
+fn removed_namespaces(old: &World, new: &World, known: &[Lost]) -> Vec<Lost> {
+    let mut losses = Vec::new();
+    for namespace in
+        old.all("Namespace").filter(|own| new.get("Namespace", "", own.name()).is_none())
+    {
+        let topic = Topic::Namespace(namespace.name().into());
+        if known.iter().any(|lost| lost.topic == topic) {
+            continue;
+        }
+
+        losses.push(Lost {
+            topic,
+            subject: format!("namespace {}", namespace.name()),
+            event: event::Event::RemovedWith(vec!["everything in it".into()]),
+            items: Vec::new(),
+            old: namespace.into(),
+            new: None,
+        });
+    }
+    losses
 }

@@ -17,7 +17,8 @@ impl Comparison {
             return Ok(Vec::new());
         }
 
-        let (objects, plans) = (world::read(sides)?, [&self.before, &self.after]);
+        let objects = world::read_with_released(sides, &self.changes)?;
+        let plans = [&self.before, &self.after];
         let worlds = [0, 1].map(|age| World::new(&objects[age], sides[age], plans[age]));
         let [before, after] = worlds.each_ref().map(|world| {
             let mut facts = Facts::default();
@@ -62,9 +63,18 @@ fn of_namespaces([old, new]: &[World; 2]) -> Vec<String> {
             [old, new].map(|world| world.all_in("NetworkPolicy", name).next().is_some());
         if had_policies && !has_policies {
             lines.push(format!("no NetworkPolicy restricts namespace `{name}` any more"));
+        } else if restricts_all_pods(old, name) && !restricts_all_pods(new, name) {
+            lines.push(format!(
+                "the NetworkPolicies of namespace `{name}` restrict only this design's pods now"
+            ));
         }
     }
     lines
+}
+
+fn restricts_all_pods(world: &World, namespace: &str) -> bool {
+    let mut policies = world.all_in("NetworkPolicy", namespace);
+    policies.any(|policy| world::keys_of(&policy.spec()["podSelector"]).is_empty())
 }
 
 /// The connections that the design asks for, and the internet for pods that had no access to it.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::facts::{Facts, Guarantee};
-use crate::compare::{Plan, Side};
+use crate::compare::{Change, Plan, Side};
 pub(super) use crate::k8s::manifests::bundled::Object;
 use crate::k8s::manifests::{kinds, selectors, templates};
 use crate::support::base::bundle_path::BundlePath;
@@ -162,6 +162,23 @@ pub fn read(sides: [&Side; 2]) -> Result<[Vec<Object>; 2], String> {
         }
     }
     Ok(objects)
+}
+
+/// Like [`read`], but the new revision also has the objects that it releases, because they stay.
+pub fn read_with_released(
+    sides: [&Side; 2],
+    changes: &[Change],
+) -> Result<[Vec<Object>; 2], String> {
+    let [old, mut new] = read(sides)?;
+
+    let released = changes.iter().filter(|change| change.is_released);
+    let released = BTreeSet::from_iter(released.filter_map(Change::deployed_id));
+    if !released.is_empty() {
+        new.extend(
+            old.iter().filter(|own| own.id().is_some_and(|id| released.contains(&id))).cloned(),
+        );
+    }
+    Ok([old, new])
 }
 
 pub fn text(value: &Value) -> &str {

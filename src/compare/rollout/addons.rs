@@ -188,10 +188,7 @@ impl Rollout<'_> {
                 `{name}` if the controller keeps it, because it blocks the new autoscaler"
             ));
         } else {
-            task.run(format!(
-                "helm uninstall {name} -n {} --ignore-not-found",
-                shell_word(namespace)
-            ));
+            task.actions.push(Action::owned("delete", [format!("release/{namespace}/{name}")]));
         }
         task
     }

@@ -5,15 +5,19 @@ use super::super::{Change, Impact, Side, allocators};
 use super::objects::{delete, is_renamed};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, listed_names, names, select};
+use crate::k8s::manifests::identity::ObjectId;
 use crate::k8s::manifests::kinds;
 use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
+use crate::support::versions::NVIDIA_DRA;
 
 /// A controller whose ResourceClaimTemplate changes under the same name.
 #[derive(Debug)]
 pub(in crate::compare) struct ClaimUser {
     /// Its name for kubectl.
     arguments: String,
+    /// Its name for `owned.sh`.
+    key: String,
     can_restart: bool,
 }
 
@@ -46,13 +50,13 @@ impl ClaimUser {
         let namespace = shell_word(object["metadata"]["namespace"].as_str()?);
 
         let arguments = format!("{} -n {namespace}", shell_word(&name));
-        Some(Self { arguments, can_restart: group == "apps" })
+        let key = super::owners::key(&ObjectId::of(object)?);
+        Some(Self { arguments, key, can_restart: group == "apps" })
     }
 
     /// The command before the new template is applied.
     pub(super) fn deletion(&self) -> Option<Action> {
-        let command = format!("kubectl delete {} --ignore-not-found", self.arguments);
-        (!self.can_restart).then_some(Action::Run(command))
+        (!self.can_restart).then(|| Action::owned("delete", [&self.key]))
     }
 
     /// The command after the new template is applied.
@@ -83,10 +87,13 @@ impl<'a> Rollout<'a> {
 
         // Its release is uninstalled last, and until then both allocators would offer the GPUs.
         if let Some(namespace) = &self.comparison.addon_steps.removed_dra_driver {
-            task.actions.push(Action::Run(format!(
-                "kubectl delete daemonset --all -n {} --cascade=foreground",
+            let release = NVIDIA_DRA.name;
+            task.actions.push(Action::owned("check", [format!("release/{namespace}/{release}")]));
+            task.run(format!(
+                "kubectl delete daemonset -l app.kubernetes.io/instance={release} -n {} \
+                --cascade=foreground",
                 shell_word(namespace)
-            )));
+            ));
         }
         task
     }

@@ -150,6 +150,8 @@ impl<'a> Rollout<'a> {
             && !self.changes(&[Stage::Operators]).is_empty()
         {
             // This object of the chart has a finalizer too.
+            let release = crate::support::versions::NETWORK_OPERATOR.name;
+            task.run(format!("sh install/owned.sh check release/{namespace}/{release}"));
             let config = format!("sriovoperatorconfig.{SRIOV} default -n {namespace}");
             task.run(format!("kubectl delete {config} --ignore-not-found"));
         }

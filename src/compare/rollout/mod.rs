@@ -19,6 +19,7 @@ mod members;
 mod network;
 mod objects;
 mod order;
+mod owners;
 mod platforms;
 mod prerequisites;
 mod rails;
@@ -39,6 +40,7 @@ pub(super) use eks::EksSteps;
 pub(super) use labels::LabelSteps;
 pub use markdown::markdown;
 pub(super) use network::moved_cables;
+pub(super) use owners::OldReleases;
 pub(super) use platforms::unmirrored;
 pub(super) use prerequisites::Prerequisites;
 #[cfg_attr(

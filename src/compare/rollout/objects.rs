@@ -17,23 +17,10 @@ use crate::support::base::folder::Folder;
 
 const SAVE_DATA: &str = "copy the data that you want to keep, because it is deleted with:";
 
-/// The command that deletes an object. Other documents are only files.
+/// The command that deletes an object if this design owns it. Other documents are only files.
 pub(super) fn delete(change: &Change) -> Option<Action> {
-    let id = change.deployed_id()?;
-    let mut target = format!("{} {}", shell_word(&id.resource()), shell_word(&id.name));
-    if let Some(namespace) = &id.namespace {
-        target += &format!(" -n {}", shell_word(namespace));
-    }
-
-    let mut command = format!("kubectl delete {target} --ignore-not-found");
-    // Kueue's finalizer keeps these objects for as long as a queue refers to their name.
-    if id.group == "kueue.x-k8s.io" && ["ResourceFlavor", "Topology"].contains(&&*id.kind) {
-        command += &format!(
-            " --wait=false && {{ kubectl patch {target} --type=merge \
-            -p '{{\"metadata\":{{\"finalizers\":null}}}}' || ! kubectl get {target}; }}"
-        );
-    }
-    Some(Action::Run(command))
+    let id = change.deployed_id().filter(|_| !change.is_released)?;
+    Some(Action::owned("delete", [super::owners::key(id)]))
 }
 
 pub(super) fn is_renamed(change: &Change) -> bool {
@@ -74,7 +61,7 @@ impl<'a> Rollout<'a> {
                 let has_ceph = directory == "kubernetes/storage" && self.after.ceph().is_some();
                 let options =
                     crate::plan::objects::owners::options_for_folder(Folder::Storage, has_ceph);
-                Action::Run(format!("kubectl apply {options} -k {directory}"))
+                Action::Run(format!("sh install/owned.sh apply {directory}{options}"))
             }
             name => Action::instruction(format!(
                 "push {directory}, and wait until {name} has applied it"
@@ -145,7 +132,7 @@ impl<'a> Rollout<'a> {
         words
     }
 
-    fn push(&self) -> Action {
+    pub(super) fn push(&self) -> Action {
         Action::Push { wait: format!("wait until {} has applied it", self.comparison.controller) }
     }
 
@@ -237,7 +224,7 @@ impl<'a> Rollout<'a> {
 
     fn apply_infrastructure(&self, task: &mut Task, changes: &[&Change]) {
         if changes.iter().any(|change| change.path().is_under(Area::ControlPlane)) {
-            task.run("kubectl apply --server-side -f control-plane/flowcontrol.yaml");
+            task.actions.push(Action::owned("apply", ["control-plane/flowcontrol.yaml"]));
         }
 
         if self.has_gitops() {
@@ -265,7 +252,7 @@ impl<'a> Rollout<'a> {
                         folder,
                         self.after.ceph().is_some(),
                     );
-                    task.run(format!("kubectl apply {options} -k kubernetes/{folder}"));
+                    task.run(format!("sh install/owned.sh apply kubernetes/{folder}{options}"));
                 }
             }
         }
@@ -278,6 +265,12 @@ impl<'a> Rollout<'a> {
         task.changes.extend(self.displaced(Folder::Workloads).into_iter().map(subject));
         if !changes.is_empty() {
             task.actions.extend(self.announce_restarts().into_iter().map(Action::precondition));
+        }
+
+        // The first plan could not try the pods that need the earlier steps.
+        let has_new_basis = !self.changes(&[Stage::Objects, Stage::Operators]).is_empty();
+        if has_new_basis && !changes.is_empty() && !self.has_gitops() {
+            task.run(self.plan_command());
         }
         task.actions.extend(self.free_names());
 
@@ -352,6 +345,7 @@ impl<'a> Rollout<'a> {
         ]
         .concat();
         changes.retain(|change| !deleted.iter().any(|other| std::ptr::eq(*other, *change)));
+        changes.retain(|change| !change.is_released);
         // Pods go before their volumes, and namespaces go last.
         changes.order_by_key(|change| {
             (std::cmp::Reverse(change.path().folder()), change.file == POLICY_FILE)
@@ -373,11 +367,6 @@ impl<'a> Rollout<'a> {
         task.actions.extend(inside.into_iter().filter_map(|change| self.last_checkpoint(change)));
         task.actions.extend(self.stop_jobs());
         task.actions.extend(save_data(&changes));
-        let namespaces = select(objects.clone(), |change| {
-            change.is(kinds::NAMESPACE) && change.impact < Impact::DataLoss
-        });
-        let text = "check that nobody has created PVCs or other objects in these namespaces:";
-        task.ask_for(text, namespaces.into_iter().map(subject));
         if self.has_gitops() && !objects.is_empty() {
             task.actions = task.actions.into_iter().map(Action::precondition).collect();
             task.actions.push(self.push());
@@ -391,34 +380,40 @@ impl<'a> Rollout<'a> {
 
         for change in objects {
             task.actions.extend(self.last_checkpoint(change));
-            task.actions.extend(delete(change));
+            task.actions.extend(self.delete_with_contents(change));
         }
         if !releases.is_empty() {
-            task.actions.push(self.uninstall(&releases));
+            task.actions.extend(self.uninstall(&releases));
             task.ask_for(KEPT_RELEASES, kept_releases(&releases));
         }
 
-        if self.has_gitops() {
-            task.ask_for(
-                "delete these namespaces only if their add-ons are uninstalled:",
-                of_addons.into_iter().map(subject),
-            );
-        } else {
-            task.actions.extend(of_addons.into_iter().filter_map(delete));
-        }
+        // Under GitOps, an add-on that is still installed stops the deletion of its namespace.
+        task.actions.extend(of_addons.into_iter().filter_map(|own| self.delete_with_contents(own)));
         task
     }
 
-    fn uninstall(&self, releases: &[&Change]) -> Action {
+    fn delete_with_contents(&self, change: &Change) -> Option<Action> {
+        match change.deployed_id()?.name_if(kinds::NAMESPACE) {
+            Some(name) => Some(self.delete_namespace(name)),
+            None => delete(change),
+        }
+    }
+
+    fn uninstall(&self, changes: &[&Change]) -> Vec<Action> {
         if self.has_gitops() {
-            return self.push();
+            return vec![self.push()];
         }
 
-        let names =
-            BTreeSet::from_iter(releases.iter().filter_map(|change| change.path().release()));
-        let text = "uninstall these add-ons if `helm list -A` shows them and the new bundle lacks \
-            their directory in install/:";
-        Action::Do(text.into(), names.into_iter().map(str::to_owned).collect())
+        // The operands of a catalog's operator go before its subscription.
+        let of_catalog = changes.iter().filter(|change| change.path().release() == Some("olm"));
+        let mut objects = Vec::from_iter(of_catalog.copied());
+        objects.order_by_key(|change| change.file.contains("/subscriptions/"));
+
+        let mut actions = Vec::from_iter(objects.into_iter().filter_map(delete));
+        for release in self.comparison.old_releases.removed_by(changes) {
+            actions.push(Action::owned("delete", [release]));
+        }
+        actions
     }
 }
 

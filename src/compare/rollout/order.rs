@@ -45,11 +45,14 @@ impl Rollout<'_> {
                 self.losses(),
                 self.review(),
                 self.driver_before_workloads(),
+                self.prerequisites(),
+                self.mirror(),
+                self.plan(),
+                self.release(),
                 self.revoke_access(),
                 self.admission(),
-                self.prerequisites(),
+                self.required_objects(),
                 self.autoscalers(),
-                self.mirror(),
                 self.hand_over(),
                 self.fence_dead_hosts(),
             ],
@@ -85,7 +88,12 @@ impl Rollout<'_> {
             ],
             Workloads => vec![self.workloads(), self.switch_traffic()],
             Removal => {
-                vec![self.removal(), self.resize_pools(Ordering::Less), self.shrink_node_groups()]
+                vec![
+                    self.release_again(),
+                    self.removal(),
+                    self.resize_pools(Ordering::Less),
+                    self.shrink_node_groups(),
+                ]
             }
         }
     }

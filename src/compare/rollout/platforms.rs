@@ -10,6 +10,7 @@ use super::objects::reasons;
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
 use crate::compare::subject::Setting;
+use crate::generate::lower::install::units::prefixed;
 use crate::language::design::Line;
 use crate::support::base::bundle_path::PLAN;
 use crate::support::base::compact::map_of;
@@ -24,7 +25,7 @@ pub(super) fn fields(change: &Change) -> &[Field] {
 }
 
 /// The old and new value of a changed cluster setting.
-fn values(change: &Change) -> [&str; 2] {
+pub(super) fn values(change: &Change) -> [&str; 2] {
     fields(change).first().map_or([""; 2], |field| {
         [&field.old, &field.new]
             .map(|value| value.as_ref().and_then(|value| value.as_str()).unwrap_or(""))
@@ -213,6 +214,12 @@ impl Rollout<'_> {
             return task;
         }
 
+        if !self.comparison.renamed_units.is_empty() {
+            suspend_units(&mut task, &self.comparison.renamed_units);
+            task.actions.push(self.push());
+            return task;
+        }
+
         let controller = self.comparison.controller;
         match named(Setting::Layout).map(|change| change.impact) {
             Some(Impact::None) => replace_root(&mut task),
@@ -226,7 +233,7 @@ impl Rollout<'_> {
         let mut moves = changes.clone();
         moves.retain(|change| change.setting() != Some(&Setting::Layout));
         if !moves.is_empty() && controller == "flux" {
-            move_between_kustomizations(&mut task, &moves);
+            move_between_kustomizations(&mut task, &moves, self.comparison.has_prefixed_units);
         } else if !moves.is_empty() {
             move_between_applications(&mut task, &moves);
         }
@@ -283,8 +290,22 @@ fn move_between_applications(task: &mut Task, changes: &[&Change]) {
     task.ask("run `sh install/argocd/connect.sh REPOSITORY`, which starts the root again");
 }
 
-fn move_between_kustomizations(task: &mut Task, changes: &[&Change]) {
-    let moves = BTreeSet::from_iter(changes.iter().copied().map(values));
+/// Flux prunes nothing when it deletes a suspended Kustomization. Source:
+/// fluxcd/kustomize-controller, `finalizerShouldDeleteResources`.
+fn suspend_units(task: &mut Task, units: &[String]) {
+    for unit in units.iter().map(|unit| shell_word(unit)) {
+        let kind = "kustomization.kustomize.toolkit.fluxcd.io";
+        task.run(format!("sh install/owned.sh check {kind}/flux-system/{unit}"));
+        task.run(format!(
+            "kubectl patch {kind} {unit} -n flux-system --field-manager=aic-owner --type merge \
+            --patch '{{\"spec\":{{\"suspend\":true}}}}'"
+        ));
+    }
+}
+
+fn move_between_kustomizations(task: &mut Task, changes: &[&Change], has_prefix: bool) {
+    let name = |unit: &str| if has_prefix { prefixed(unit) } else { unit.to_owned() };
+    let moves = BTreeSet::from_iter(changes.iter().map(|change| values(change).map(name)));
     for [old, _] in &moves {
         task.ask(format!(
             "in a separate commit, set `prune: false` on Kustomization `{old}`, and \

@@ -4,15 +4,17 @@ use std::collections::BTreeSet;
 
 use super::super::tables::columns;
 use super::super::{ChangeKind, Side};
-use super::{Action, Rollout, Task};
+use super::{Action, Rollout, Task, select};
+use crate::generate::lower::needs::{DEVICES, Need};
 use crate::support::base::escape::shell_word;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::compare) struct Prerequisites {
-    objects: Vec<RequiredObject>,
-    /// The README's items for new storage, such as an export.
+    /// The Secrets and ConfigMaps that only the user can create.
+    objects: Vec<Need>,
+    /// The needs of new storage, such as an export.
     storage: Vec<String>,
-    /// The README's changed items for devices that the cluster's own operators configure.
+    /// The changed needs for devices that the cluster's own operators configure.
     devices: Vec<String>,
     /// The hosts that have a new port without a MAC address in `hosts/nics.csv`.
     unnamed_ports: BTreeSet<String>,
@@ -20,36 +22,11 @@ pub(in crate::compare) struct Prerequisites {
     logins: BTreeSet<String>,
 }
 
-/// A Secret or ConfigMap that only the user can create.
-#[derive(Clone, Debug)]
-struct RequiredObject {
-    kind: String,
-    namespace: String,
-    name: String,
-    command: String,
-}
-
-impl RequiredObject {
-    /// The `needs` lines of a bundle's `ready.sh`.
-    fn all(bundle: &Side) -> Vec<Self> {
-        let script = bundle.read("install/ready.sh").unwrap_or_default();
-
-        let mut objects = Vec::new();
-        for line in script.lines() {
-            let words = line.strip_prefix("  needs ").and_then(shlex::split).unwrap_or_default();
-            if let Ok([kind, namespace, name, command]) = <[String; 4]>::try_from(words) {
-                objects.push(Self { kind, namespace, name, command });
-            }
-        }
-        objects
-    }
-
-    /// The command that fails if the object is missing.
-    fn lookup(&self) -> String {
-        let [kind, name, namespace] =
-            [&self.kind, &self.name, &self.namespace].map(|word| shell_word(word));
-        format!("kubectl get {kind} {name} -n {namespace}")
-    }
+/// The command that fails if an object is missing.
+fn lookup(need: &Need) -> String {
+    let [kind, name, namespace] =
+        [&need.value, &need.name, &need.namespace].map(|word| shell_word(word));
+    format!("kubectl get {kind} {name} -n {namespace}")
 }
 
 impl Prerequisites {
@@ -60,30 +37,27 @@ impl Prerequisites {
 
     /// The prerequisites that only the new bundle has.
     pub fn added([old, new]: [&Side; 2]) -> Self {
-        let known = Vec::from_iter(RequiredObject::all(old).iter().map(RequiredObject::lookup));
-        let mut objects = RequiredObject::all(new);
-        objects.retain(|object| !known.contains(&object.lookup()));
+        let [before, after] = [old, new].map(super::super::needs::of);
+        let (mut objects, mut storage, mut devices) = (Vec::new(), Vec::new(), Vec::new());
 
-        // The wording differs between releases, so the declaration at the end identifies an item.
-        let [before, after] = [old, new].map(|side| side.read("README.md").unwrap_or_default());
-        let mut storage = Vec::new();
-        for item in after.lines().filter_map(|line| line.strip_prefix("- ")) {
-            if item.rfind("(storage.").is_some_and(|start| !before.contains(&item[start..])) {
-                storage.push(item.to_owned());
+        for need in after {
+            if !need.command.is_empty() {
+                if before.iter().all(|known| lookup(known) != lookup(&need)) {
+                    objects.push(need);
+                }
+            } else if need.source.starts_with("storage.") {
+                // The wording differs between releases, so the declaration identifies a need.
+                if before.iter().all(|known| known.source != need.source) {
+                    storage.push(format!("{}.", need.advice));
+                }
+            } else if need.kind == DEVICES {
+                let of_pool =
+                    select(&before, |known| known.kind == DEVICES && known.name == need.name);
+                if !of_pool.is_empty() && of_pool.iter().all(|known| known.advice != need.advice) {
+                    devices.push(format!("{}.", need.advice));
+                }
             }
         }
-
-        let is_changed = |item: &&str| {
-            item.split_once(" must provide ")
-                .or_else(|| item.split_once(" must have the MIG "))
-                .is_some_and(|(pool, _)| before.contains(pool) && !before.contains(item))
-        };
-        let devices = after
-            .lines()
-            .filter_map(|line| line.strip_prefix("- "))
-            .filter(is_changed)
-            .map(str::to_owned)
-            .collect();
 
         let logins = &registry_logins(new) - &registry_logins(old);
         Self {
@@ -125,7 +99,7 @@ fn hosts_with_unnamed_ports(sides: [&Side; 2]) -> BTreeSet<String> {
 
 impl Rollout<'_> {
     pub(super) fn prerequisites(&self) -> Task {
-        let Prerequisites { objects, storage, devices, unnamed_ports, logins } =
+        let Prerequisites { storage, devices, unnamed_ports, logins, .. } =
             &self.comparison.prerequisites;
         let mut task = Task::new("Prerequisites", &[]);
         task.ask_for(
@@ -145,6 +119,13 @@ impl Rollout<'_> {
             task.actions
                 .push(Action::Do("provide these for the new storage:".into(), storage.clone()));
         }
+        task
+    }
+
+    /// Follows the plan, because it applies the objects' namespaces.
+    pub(super) fn required_objects(&self) -> Task {
+        let objects = &self.comparison.prerequisites.objects;
+        let mut task = Task::new("Secrets and ConfigMaps", &[]);
         if objects.is_empty() {
             return task;
         }
@@ -155,14 +136,13 @@ impl Rollout<'_> {
         {
             let namespace = change.name_if(crate::k8s::manifests::kinds::NAMESPACE);
             if objects.iter().any(|object| Some(object.namespace.as_str()) == namespace) {
-                let file = shell_word(&change.file);
-                task.actions.push(Action::Run(format!("kubectl apply --server-side -f {file}")));
+                task.actions.push(Action::owned("apply", [&change.file]));
             }
         }
 
         let commands = objects.iter().map(|object| object.command.clone()).collect();
         task.actions.push(Action::Do("create these objects, unless they exist:".into(), commands));
-        task.checks.extend(objects.iter().map(|object| Action::Run(object.lookup())));
+        task.checks.extend(objects.iter().map(|object| Action::Run(lookup(object))));
         task
     }
 }

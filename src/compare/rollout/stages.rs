@@ -9,6 +9,10 @@ use crate::support::base::folder::Folder;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
+    /// The mark that names the design on each object.
+    Marks,
+    /// The objects and releases that become `existing`.
+    Release,
     HandOver,
     Upgrade,
     /// A change that no command applies.
@@ -36,6 +40,10 @@ impl Stage {
     /// The stage that applies a change, or `None` if the change needs no action. The first rule
     /// that matches the path of the changed file decides.
     pub fn of(change: &Change) -> Option<Self> {
+        // The new version of a renamed object must still be applied.
+        if change.is_released && !super::objects::is_renamed(change) {
+            return Some(Self::Release);
+        }
         if super::labels::is_unlabelled(change) {
             return Some(Self::Objects);
         }
@@ -86,6 +94,7 @@ impl Stage {
             // A downgrade or a skipped version has a higher impact.
             Setting::Version if impact == Impact::Drain => Self::Upgrade,
             Setting::Version | Setting::Distribution | Setting::Os => Self::Manual,
+            Setting::Mark => Self::Marks,
             Setting::OldBundle => Self::Review,
             Setting::Gitops | Setting::Layout | Setting::Owner(_) => Self::HandOver,
         })

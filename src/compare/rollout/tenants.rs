@@ -8,7 +8,6 @@ use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
 use crate::generate::lower::kubernetes::admission::POLICY_FILE;
 use crate::k8s::manifests::kinds;
-use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
 impl<'a> Rollout<'a> {
@@ -52,7 +51,13 @@ impl<'a> Rollout<'a> {
     /// Stops the jobs of removed queues, including those that their users have submitted.
     pub(super) fn stop_jobs(&self) -> Vec<Action> {
         let closed = self.closed_namespaces();
-        let mut arguments = Vec::from_iter(closed.iter().map(|name| shell_word(name).into_owned()));
+        let mut actions = Vec::new();
+        for queue in &self.before.queues {
+            if let Some(namespace) = queue.namespace.as_deref().filter(|name| closed.contains(name))
+            {
+                actions.push(Action::owned("stop-jobs", [namespace, &queue.name, "--all"]));
+            }
+        }
 
         // Kueue keeps a queue until its jobs are gone.
         for change in self.changes(&[Stage::Removal]) {
@@ -62,13 +67,10 @@ impl<'a> Rollout<'a> {
                 && self.before.queues.iter().any(|old| old.name == queue)
                 && self.after.queues.iter().all(|new| new.name != queue)
             {
-                arguments.push(format!("{} {}", shell_word(namespace), shell_word(queue)));
+                actions.push(Action::owned("stop-jobs", [namespace, queue]));
             }
         }
-        arguments
-            .iter()
-            .map(|arguments| Action::operate(&format!("stop-jobs {arguments}"), &[]))
-            .collect()
+        actions
     }
 
     /// Lists the workloads that a new or changed policy would refuse, and then enforces it.
@@ -87,7 +89,7 @@ impl<'a> Rollout<'a> {
             new ones",
         );
         if !self.has_gitops() {
-            task.run(format!("kubectl apply --server-side -f {POLICY_FILE}"));
+            task.actions.push(Action::owned("apply", [POLICY_FILE]));
         }
         task
     }

@@ -1,7 +1,7 @@
 //! Generates the ingress and egress section of the bundle's README: traffic flows, required DNS
 //! records and firewall rules, and verification commands.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::generate::Compilation;
 use crate::language::design::{
@@ -230,10 +230,21 @@ fn port_forwards(workload: &Workload) -> impl Iterator<Item = String> {
     )
 }
 
-/// The connectivity items in the README's list of prerequisites.
-pub fn prerequisites(c: &Compilation) -> String {
+/// The host name of each route, and what it must point to.
+pub(super) fn records(c: &Compilation) -> BTreeMap<String, String> {
+    let mut records = BTreeMap::new();
+    for route in c.design.routes() {
+        if let Some(host) = &route.port.host {
+            records.insert(host.clone(), gateway_target(c, route.gateway));
+        }
+    }
+    records
+}
+
+/// What the user must configure on routers, hosts and existing components.
+pub(super) fn settings(c: &Compilation) -> BTreeSet<String> {
     let d = &c.design;
-    let mut all = BTreeSet::from_iter(super::secrets::of_routes(d).iter().map(|s| s.sentence()));
+    let mut all = BTreeSet::new();
     all.extend(
         d.gateways
             .iter()
@@ -249,7 +260,7 @@ pub fn prerequisites(c: &Compilation) -> String {
             .filter(|_| has_external_hosts)
             .map(|_| "Configure the HTTP proxy on the hosts and in containerd".into()),
     );
-    all.iter().map(|line| format!("- {line}.\n")).collect()
+    all
 }
 
 /// The BGP sessions that the user must configure on routers outside the bundle.

@@ -1,11 +1,10 @@
 //! Lists the operators and objects that must already exist in the cluster. The bundle's README
 //! documents them, and `aic diff --live` checks for them.
 
-mod needs;
-
 use std::collections::BTreeSet;
 
 use super::kubernetes::{namespaces_used, planned_attachments};
+use super::needs::{Due, Need};
 use crate::generate::Compilation;
 use crate::language::design::{Cluster, Existing, StorageKind};
 use crate::plan::addons::operators;
@@ -66,29 +65,50 @@ fn storage_classes(c: &Compilation) -> impl Iterator<Item = &String> {
 
 /// Renders the README section about existing components.
 pub fn page(c: &Compilation) -> Option<String> {
-    let components: Vec<String> =
-        c.design.cluster.existing.iter().map(|component| format!("`{component}`")).collect();
-    let commands = objects(c).into_iter().map(|(kind, name)| get_command(kind, &name));
-    (!components.is_empty()).then(|| {
-        format!(
-            "\n## Existing components\n\nThe bundle uses these components, but does not install or \
-        change them: {}. Verify them before the first step:\n\n```sh\n{}kubectl get \
-        nodes,ns,sc,pc,crd -o json > dump.json && aic diff --live dump.json\n```\n{}",
-            components.join(", "),
-            commands.collect::<String>(),
-            needs::section(c)
-        )
-    })
+    let artifacts = super::unmirrored(c);
+    let Some(super::Content::Text(table)) = artifacts.files.get(super::needs::PATH) else {
+        return None;
+    };
+    section(&c.design.cluster, &super::needs::read(table))
 }
 
-/// The command that shows an object.
-fn get_command(kind: &str, name: &str) -> String {
-    match name.split_once('/') {
-        Some((namespace, name)) => format!(
-            "kubectl get net-attach-def {} -n {}\n",
-            shell_word(name),
-            shell_word(namespace)
-        ),
-        None => format!("kubectl get {} {}\n", kind.to_lowercase(), shell_word(name)),
+pub(super) fn section(cluster: &Cluster, needs: &[Need]) -> Option<String> {
+    if cluster.existing.is_empty() {
+        return None;
     }
+
+    let components = Vec::from_iter(cluster.existing.iter().map(|own| format!("`{own}`")));
+    let commands = needs.iter().filter(|need| need.due == Due::Before).filter_map(get_command);
+    let mut out = format!(
+        "\n## Existing components\n\nThe bundle uses these components, but does not install or \
+        change them: {}. `install.sh --plan` checks them. To check them yourself, run:\n\n\
+        ```sh\n{}kubectl get nodes,ns,sc,pc,crd -o json > dump.json && aic diff --live \
+        dump.json\n```\n",
+        components.join(", "),
+        commands.collect::<String>(),
+    );
+
+    let of_components = Vec::from_iter(needs.iter().filter(|need| need.component().is_some()));
+    for group in of_components.chunk_by(|a, b| a.source == b.source) {
+        let component = group[0].component().unwrap_or_default();
+        out += &format!("\n### What the workloads need from `{component}`\n\n");
+        out.extend(group.iter().map(|need| format!("- {}.\n", need.advice)));
+    }
+    Some(out)
+}
+
+/// The command that shows a needed object.
+fn get_command(need: &Need) -> Option<String> {
+    let kind = match &*need.kind {
+        "API" => "customresourcedefinition",
+        "NetworkAttachmentDefinition" => "net-attach-def",
+        "Nodes" | "Handler" | "Reach" | "Program" => return None,
+        _ => need.value.trim_end_matches(".storage.k8s.io").trim_end_matches(".scheduling.k8s.io"),
+    };
+
+    let mut command = format!("kubectl get {kind} {}", shell_word(&need.name));
+    if !need.namespace.is_empty() {
+        command += &format!(" -n {}", shell_word(&need.namespace));
+    }
+    Some(command + "\n")
 }

@@ -14,7 +14,9 @@ pub(crate) mod install;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod job;
 pub mod kubernetes;
+pub(crate) mod needs;
 pub mod network;
+pub(crate) mod owner;
 pub(crate) mod patches;
 pub mod plan;
 pub(crate) mod protect;
@@ -24,6 +26,7 @@ pub(crate) mod references;
 pub(crate) mod restrictions;
 mod secrets;
 mod storage;
+mod tsv;
 mod unexecuted;
 mod users;
 
@@ -149,16 +152,20 @@ pub(crate) fn patched(compilation: &Compilation) -> (Artifacts, patches::Applied
         hosts::disk_scripts(compilation, &mut artifacts);
     }
     acceptance::lower(compilation, &mut artifacts);
-    install::script::lower(compilation, &mut artifacts);
+    let programs = install::script::lower(compilation, &mut artifacts);
     hosts::nics::lower(compilation, &mut artifacts);
     network::lower(compilation, &mut artifacts);
     storage::lower(compilation, &mut artifacts);
     users::lower(compilation, &mut artifacts);
     artifacts.stream("plan.json", plan::write);
-    readme::lower(compilation, &mut artifacts);
     let applied = patches::apply(compilation, &mut artifacts);
-    install::ready::lower(compilation, &mut artifacts);
+
+    let needs = needs::Needs::of(compilation, &artifacts, &programs);
+    artifacts.text(needs::PATH, needs.table());
+    readme::lower(compilation, &needs.list, &mut artifacts);
+    install::ready::lower(compilation, &needs.required, &mut artifacts);
     install::finish(compilation, &mut artifacts);
+    owner::mark(&compilation.design, &mut artifacts);
     (artifacts, applied)
 }
 

@@ -58,6 +58,9 @@ pub struct Plan<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     defaults: Option<u8>,
     cluster: Cluster<'a>,
+    /// The components that the cluster has, with those that others imply.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    existing: Vec<design::Existing>,
     #[serde(serialize_with = "hosts")]
     hosts: &'a Compilation,
     machines: Vec<machines::Machine>,
@@ -432,6 +435,7 @@ fn plan_with(c: &Compilation, single_points_of_failure: Vec<serde_json::Value>) 
     let d = &c.design;
     Plan {
         format: 1,
+        existing: existing(&c.design.cluster),
         defaults: Some(c.design.lock.generation() as u8).filter(|number| *number > 1),
         single_points_of_failure,
         rail_layouts: rails::layouts(c),
@@ -851,3 +855,8 @@ const FSYNC: Expected = Expected {
     tolerance: 0.0,
     source: "etcd documentation: wal_fsync p99 below 10 ms",
 };
+
+fn existing(cluster: &design::Cluster) -> Vec<design::Existing> {
+    let all = <design::Existing as design::Word>::ALL.iter().copied();
+    all.filter(|component| cluster.has(*component)).collect()
+}

@@ -41,12 +41,55 @@ const ATTACHMENT: &str = "NetworkAttachmentDefinition";
 
 /// The references of an object, including its namespace.
 pub(crate) fn of(object: &Value) -> BTreeSet<Reference<'_>> {
+    find(object, true)
+}
+
+/// The references without which an object does not work.
+pub(super) fn required_by(object: &Value) -> BTreeSet<Reference<'_>> {
+    let mut found = match object.string_of("kind") {
+        // Their contents can have keys with any name.
+        "ConfigMap" | "Secret" | "CustomResourceDefinition" => BTreeSet::new(),
+        _ => find(object, false),
+    };
+
+    // A volume and its claims only need to agree on the name of their class.
+    if object["kind"] == "PersistentVolume" || object["spec"]["volumeName"].is_string() {
+        found.retain(|reference| reference.kind != "StorageClass");
+    }
+
+    let cluster_wide = |kind, name| Reference { kind, namespace: None, name };
+    found.extend(
+        object["metadata"]["namespace"].as_str().map(|name| cluster_wide("Namespace", name)),
+    );
+    if object["kind"] == "Ingress" {
+        let class = object["spec"]["ingressClassName"].as_str();
+        found.extend(class.map(|name| cluster_wide("IngressClass", name)));
+    }
+    found
+}
+
+/// The Networks that GKE attaches to the pods of an object.
+pub(super) fn gke_networks(object: &Value) -> Vec<String> {
+    let mut names = Vec::new();
+    for pod in templates::all(object) {
+        let text = pod["metadata"]["annotations"].string_of("networking.gke.io/interfaces");
+        let interfaces: Value = serde_json::from_str(text).unwrap_or_default();
+        names.extend(
+            interfaces.items().filter_map(|own| own["network"].as_str()).map(str::to_owned),
+        );
+    }
+    names
+}
+
+fn find(object: &Value, with_optional: bool) -> BTreeSet<Reference<'_>> {
     let own = object["metadata"]["namespace"].as_str();
     let mut found =
         BTreeSet::from_iter(own.map(|name| Reference { kind: "Namespace", namespace: None, name }));
 
-    for Target { kind, namespace, name, .. } in references::find(object, own) {
-        found.insert(Reference { kind, namespace, name: name.string() });
+    for Target { kind, namespace, name, is_optional } in references::find(object, own) {
+        if with_optional || !is_optional {
+            found.insert(Reference { kind, namespace, name: name.string() });
+        }
     }
     for pod in templates::all(object) {
         let networks = pod["metadata"]["annotations"].string_of("k8s.v1.cni.cncf.io/networks");

@@ -31,6 +31,22 @@ pub(super) struct Required {
 }
 
 impl Required {
+    /// An object that only the final pods name, so that its keys are not known.
+    pub fn of_pods(is_secret: bool, namespace: &str, name: &str) -> Self {
+        Self {
+            purpose: format!("Create `{name}` before you apply the workloads"),
+            usage: Use::Pod,
+            kind: if is_secret { "secret generic" } else { "configmap" },
+            namespace: namespace.into(),
+            name: name.into(),
+            options: "--from-file=DIRECTORY".into(),
+        }
+    }
+
+    pub fn object_kind(&self) -> &'static str {
+        if self.kind == "configmap" { "ConfigMap" } else { "Secret" }
+    }
+
     pub fn command(&self) -> String {
         let Self { kind, name, namespace, options, .. } = self;
         format!("kubectl create {kind} {name} -n {namespace} {options}")
@@ -54,7 +70,7 @@ fn of_alerts(design: &Design) -> Option<Required> {
         .as_ref()
         .filter(|_| !cluster.has(crate::language::design::Existing::Prometheus))?;
     Some(Required {
-        purpose: String::new(),
+        purpose: "Store the URL of the alert receiver".into(),
         usage: Use::Alertmanager,
         kind: "secret generic",
         namespace: cluster.monitoring().into(),
@@ -63,12 +79,7 @@ fn of_alerts(design: &Design) -> Option<Required> {
     })
 }
 
-/// Markdown list items for the README of the bundle.
-pub fn prerequisites(design: &Design) -> String {
-    of_workloads(design).iter().map(|entry| format!("- {}.\n", entry.sentence())).collect()
-}
-
-pub(super) fn of_routes(design: &Design) -> BTreeSet<Required> {
+fn of_routes(design: &Design) -> BTreeSet<Required> {
     let routes = design.routes();
     let unissued = |route: &Route| {
         certificate(route).filter(|own| {
@@ -150,7 +161,7 @@ fn of_storages(design: &Design) -> impl Iterator<Item = Required> {
             && !design.cluster.distribution.packages_driver(driver.word);
         let (secret, chart) = driver.secret.as_ref().zip(driver.chart).filter(|_| is_installed)?;
         Some(Required {
-            purpose: String::new(),
+            purpose: format!("Create the Secret of the driver of storage `{}`", storage.name),
             usage: Use::Storage(id),
             kind: "secret generic",
             namespace: chart.namespace.into(),

@@ -350,4 +350,14 @@ impl Defaults {
 
     /// A bucket that holds only the backups of etcd gets no CSI driver.
     pub(crate) const NO_DRIVER_FOR_BACKUPS: Self = Self::Sixth;
+
+    /// The names of Flux Kustomizations start with `aic-`, and only a directory with objects has
+    /// one.
+    pub(crate) const PREFIXED_UNITS: Self = Self::Seventh;
+
+    /// On an existing cluster, the agents that reconfigure nodes run only in the design's pools.
+    pub(crate) const AGENTS_IN_POOLS: Self = Self::Seventh;
+
+    /// Agents select a pool by its own label if an operator can withdraw a label of its `selector`.
+    pub(crate) const LASTING_SELECTORS: Self = Self::Seventh;
 }

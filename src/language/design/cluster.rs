@@ -124,6 +124,9 @@ shape! {
                 `http://thanos.metrics.svc:9090`.";
         default monitor_labels: Labels = "{ release = \"kube-prometheus-stack\" }",
             "Labels that the existing Prometheus uses to select monitors and rules.";
+        #[serde(skip_serializing_if = "Option::is_none")]
+        optional git_source: Text, "Existing Flux GitRepository in the namespace `flux-system` \
+            that has the bundle. If unset, it is `flux-system`, which `flux bootstrap` creates.";
         filled rdma_resources: Texts, "Resource name of each rail in an existing network operator, \
             or one name for all rails, such as `[\"rdma/ib\"]`.";
         filled rdma_networks: Texts, "Network name of each rail in an existing network operator, \

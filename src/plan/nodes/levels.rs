@@ -137,6 +137,10 @@ pub fn own_labels(
     if let Some(layout) = design.layouts.label(host) {
         out.insert(rail_layout_label(design, pool), layout.clone());
     }
+    if pool.rdma.as_ref().is_some_and(|rdma| rdma.mode.functions().is_some()) {
+        let key = sriov_label(design, pool);
+        out.extend(super::sriov_daemon_selector(design).remove_entry(&key));
+    }
     // Always set the rack label, even if racks are not a nested topology level.
     if let Some(rack) = design.hosts[host].rack {
         add_rack(&mut out, design, host, &design.racks[rack].name);
@@ -265,4 +269,9 @@ pub fn values(design: &Design, topology: &Topology, pool: &Pool, level: Level) -
 /// The key of the label that tells apart the hosts of a pool whose rails need different selectors.
 pub(crate) fn rail_layout_label(design: &Design, pool: &Pool) -> String {
     super::pool_label(design, pool).trim_end_matches("pool").to_owned() + "rail-layout"
+}
+
+/// The key of the label that the hosts of several SR-IOV pools have in common.
+pub(super) fn sriov_label(design: &Design, pool: &Pool) -> String {
+    super::pool_label(design, pool).trim_end_matches("pool").to_owned() + "sriov"
 }

@@ -16,15 +16,14 @@ pub mod resources;
 pub mod runtime;
 pub mod sandbox;
 
-use crate::language::design::Existing;
 use crate::support::base::{Id, Table};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::k8s::manifests::Manifest;
 use crate::language::design::{
-    Defaults, Design, Host, HostId, Level, Pool, PoolId, PoolRole, StorageId, System, Taint,
-    TaintEffect, Workload, devices,
+    Defaults, Design, Existing, Host, HostId, Level, Pool, PoolId, PoolRole, StorageId, System,
+    Taint, TaintEffect, Workload, devices,
 };
 use crate::plan::topology::Topology;
 
@@ -390,7 +389,55 @@ pub fn gpu_resource(design: &Design, pool: &Pool) -> &'static str {
 
 /// Whether node agents select a pool by its `selector`. With older defaults, only pods do.
 pub(crate) fn has_own_selector(design: &Design, pool: &Pool) -> bool {
-    !pool.selector.is_empty() && design.lock.has(Defaults::AGENTS_FOLLOW_SELECTOR)
+    !pool.selector.is_empty()
+        && design.lock.has(Defaults::AGENTS_FOLLOW_SELECTOR)
+        && !needs_lasting_label(design, pool)
+}
+
+/// Whether an operator sets the label, and so withdraws it when its agent stops.
+pub(crate) fn is_discovered_label(key: &str) -> bool {
+    let domain = key.split_once('/').map_or("", |(domain, _)| domain);
+    ["nvidia.com", "amd.com", "habana.ai", "feature.node.kubernetes.io"].iter().any(|known| {
+        domain.strip_suffix(known).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+    })
+}
+
+/// Only the bundle's own drivers and SR-IOV policies need such a label. The bundle cannot label the
+/// nodes of a cloud's node group.
+fn needs_lasting_label(design: &Design, pool: &Pool) -> bool {
+    let cluster = &design.cluster;
+    let has_driver = pool.gpu.is_some() && !cluster.has(Existing::GpuOperator);
+    let has_functions = pool.rdma.as_ref().is_some_and(|rdma| rdma.mode.functions().is_some())
+        && !cluster.has(Existing::NetworkOperator);
+
+    (has_driver || has_functions)
+        && design.lock.has(Defaults::LASTING_SELECTORS)
+        && pool.nodes.is_none()
+        && pool.selector.keys().any(|key| is_discovered_label(key))
+}
+
+/// Like [`selector`], for an operator that reboots or drains a node which no longer matches.
+pub(crate) fn lasting_selector(design: &Design, pool: &Pool) -> BTreeMap<String, String> {
+    if needs_lasting_label(design, pool) {
+        return [(pool_label(design, pool), pool.name.clone())].into();
+    }
+    selector(design, pool)
+}
+
+/// The labels that keep the SR-IOV daemon in the design's pools. The daemon drains and reboots any
+/// node whose kernel arguments it does not expect. Its selector cannot list alternatives.
+pub(crate) fn sriov_daemon_selector(design: &Design) -> BTreeMap<String, String> {
+    let is_limited =
+        design.lock.has(Defaults::AGENTS_IN_POOLS) && design.cluster.has(Existing::Kubernetes);
+    if !is_limited {
+        return BTreeMap::new();
+    }
+
+    match Vec::from_iter(devices::Agent::SriovConfigDaemon.pools(design))[..] {
+        [] => BTreeMap::new(),
+        [(_, only)] => lasting_selector(design, only),
+        [(_, first), ..] => [(levels::sriov_label(design, first), "true".into())].into(),
+    }
 }
 
 /// The labels by which node agents select a pool.

@@ -67,13 +67,13 @@ pub(crate) fn with(treatment: Treatment) -> impl Iterator<Item = TakenField> {
     ALL.into_iter().filter(move |field| field.treatment == treatment)
 }
 
-/// The options of `kubectl apply` for generated objects of some kinds.
-pub(crate) fn apply_options(has_kind: impl Fn(&str) -> bool) -> &'static str {
+/// The options of `owned.sh apply` for generated objects of some kinds, each after a space.
+fn apply_options(has_kind: impl Fn(&str) -> bool) -> &'static str {
     let mut forced = with(Treatment::Force).filter(|field| field.chart.is_none());
     if forced.any(|field| field.kinds.iter().any(|kind| has_kind(kind))) {
-        "--server-side --force-conflicts"
+        " --force-conflicts"
     } else {
-        "--server-side"
+        ""
     }
 }
 
@@ -84,7 +84,7 @@ pub(crate) fn of_release(release: &str) -> Option<Treatment> {
     Some(own.next()?.treatment)
 }
 
-/// The options of `kubectl apply` for a directory of `kubernetes/`.
+/// The options of `owned.sh apply` for a directory of `kubernetes/`.
 pub(crate) fn options_for_folder(folder: Folder, has_ceph: bool) -> &'static str {
     apply_options(|kind| kind == "CephCluster" && folder == Folder::Storage && has_ceph)
 }

@@ -99,6 +99,7 @@ fn existing_names(cluster: &Cluster) -> impl Iterator<Item = Diagnostic> {
         ("rdma_resources", &names.rdma_resources),
         ("rdma_networks", &names.rdma_networks),
         ("storage_classes", &names.storage_classes),
+        ("git_source", names.git_source.as_slice()),
     ];
     let all =
         lists.into_iter().flat_map(|(field, list)| list.iter().map(move |name| (field, name)));

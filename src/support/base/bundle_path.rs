@@ -9,7 +9,9 @@ pub const KUSTOMIZATION: &str = "kustomization.yaml";
 pub const RENDERED: &str = "kubernetes/charts/";
 
 /// The ends of the files that only repeat information from other files.
-const DERIVED: [&str; 9] = [
+const DERIVED: [&str; 11] = [
+    "install/contents.tsv",
+    "install/needs.tsv",
     "hosts/nics.csv",
     "images.csv",
     "plan.json",
@@ -22,16 +24,24 @@ const DERIVED: [&str; 9] = [
 ];
 
 /// Playbooks, scripts and tests that only an administrator runs. Their inputs are compared instead.
-const TOOLS: [&str; 9] = [
+const TOOLS: [&str; 17] = [
     "users/",
     "ansible/",
     "acceptance/",
     "hosts/aic-",
+    "install/dependents.sh",
+    "install/dry-run.sh",
     "install/install.sh",
     "install/keep-secret.sh",
+    "install/needs.sh",
+    "install/objects.tmpl",
     "install/operate.sh",
+    "install/owned.sh",
+    "install/plan.sh",
     "install/ready.sh",
     "install/replicas.sh",
+    "install/survey.sh",
+    "install/uninstall.sh",
 ];
 
 /// A top-level directory of a bundle.

@@ -712,7 +712,7 @@ fn of_first_installation(script: &str) -> Vec<&str> {
         match line {
             "else" | "fi" => is_skipped = false,
             _ if line.starts_with("if [ -n \"$installed\" ]") => is_skipped = true,
-            _ if is_skipped || line.starts_with("inputs=") => {}
+            _ if is_skipped || line.starts_with("inputs=") || line.starts_with('#') => {}
             _ => lines.push(line),
         }
     }
@@ -790,15 +790,10 @@ impl ManualInstall<'_> {
                 .unwrap_or("")
         };
         let actions = match args.as_slice() {
-            ["kubectl", "apply", ..] if option("-k").contains("?ref=") => {
-                let (url, version) = option("-k").split_once("?ref=").unwrap_or_default();
-                vec![remote_release(url, version, json!({}))?]
-            }
-            ["kubectl", "apply", ..]
-                if overlay_release(self.bundle, &join_path(folder, option("-k"))).is_some() =>
-            {
-                overlay_release(self.bundle, &join_path(folder, option("-k"))).into_iter().collect()
-            }
+            ["sh", _, "apply", unit, ..] => apply_unit(self.bundle, unit)?,
+            // These only read the cluster.
+            ["sh", "owned.sh", "check", _] | ["sh", "plan.sh", ..] => return Ok(()),
+            ["install/install.sh", "--plan"] => return Ok(()),
             ["kubectl", "apply", ..] if !option("-k").is_empty() => {
                 vec![Action::Apply { folder: join_path(folder, option("-k")), atomic: false }]
             }
@@ -829,16 +824,6 @@ impl ManualInstall<'_> {
                     wait: args.contains(&"--wait"),
                 }]
             }
-            // These CRDs are installed separately from their chart.
-            ["helm", "template", name, ..] => {
-                vec![Action::Release {
-                    name: (*name).to_owned(),
-                    namespace: "default".into(),
-                    values: json!({}),
-                    version: option("--version").to_owned(),
-                    wait: false,
-                }]
-            }
             ["kubectl", "delete", "--ignore-not-found", ..] | ["(for", "_", ..] => Vec::new(),
             // These only choose an option for the installed version of Helm.
             ["options=$(helm", ..] | ["case", "$options", ..] => return Ok(()),
@@ -863,18 +848,7 @@ impl ManualInstall<'_> {
         let hook = |hook: &Value| -> Result<Action, String> {
             let args: Vec<&str> = list(&hook["args"]).map(text).collect();
             match args.as_slice() {
-                [.., folder]
-                    if overlay_release(bundle, &join_path("install", folder)).is_some() =>
-                {
-                    Ok(overlay_release(bundle, &join_path("install", folder)).unwrap())
-                }
-                [.., url] if url.contains("?ref=") => {
-                    let (url, version) = url.split_once("?ref=").unwrap_or_default();
-                    remote_release(url, version, json!({}))
-                }
-                ["apply", .., "-k", folder] => {
-                    Ok(Action::Apply { folder: join_path("install", folder), atomic: false })
-                }
+                ["owned.sh", "apply", unit, ..] => Ok(apply_unit(bundle, unit)?.remove(0)),
                 ["wait", ..] => Ok(args
                     .iter()
                     .find_map(|arg| arg.strip_prefix("crd/"))
@@ -896,7 +870,7 @@ impl ManualInstall<'_> {
             let hooks = |event: &str| {
                 list(&release["hooks"])
                     .filter(|hook| list(&hook["events"]).any(|e| e == event))
-                    .filter(|hook| hook["command"] == "kubectl" && hook["args"][0] != "delete")
+                    .filter(|hook| hook["args"][0] == "wait" || hook["args"][1] == "apply")
                     .map(&hook)
                     .collect::<Result<Vec<_>, _>>()
             };
@@ -927,6 +901,34 @@ impl ManualInstall<'_> {
         });
         Ok(())
     }
+}
+
+/// What `owned.sh apply` does with a row of `contents.tsv`.
+fn apply_unit(bundle: &Bundle, unit: &str) -> Result<Vec<Action>, String> {
+    let rows = bundle.texts["install/contents.tsv"].lines();
+    let mut rows = rows.map(|line| Vec::from_iter(line.split('\t')));
+    let Some([form, _, _, chart, repository, version]) = rows
+        .find(|row| row[1] == unit && row[0] != "design")
+        .and_then(|row| row.first_chunk().copied())
+    else {
+        return Err(format!("contents.tsv lacks {unit}"));
+    };
+
+    let action = match form {
+        "directory" => Action::Apply { folder: unit.into(), atomic: false },
+        "file" if bundle.has(unit) => return Ok(Vec::new()),
+        "remote" => remote_release(&format!("{repository}//{chart}"), version, json!({}))?,
+        "overlay" => overlay_release(bundle, &format!("install/{unit}")).ok_or("no overlay")?,
+        "definitions" => Action::Release {
+            name: unit.into(),
+            namespace: "default".into(),
+            values: json!({}),
+            version: version.into(),
+            wait: false,
+        },
+        _ => return Err(format!("{unit} cannot be applied")),
+    };
+    Ok(vec![action])
 }
 
 /// Treats a Kustomize overlay of a remote base as a release.

@@ -95,7 +95,7 @@ fn reorder(bundle: &mut Bundle, rng: &mut Rng) -> Option<String> {
     let served: Vec<usize> = (0..lines.len())
         .filter(|at| {
             ["/gpu", "/network", "/rails", "/scheduling"].iter().any(|folder| {
-                lines[*at].starts_with("kubectl apply")
+                lines[*at].starts_with("sh owned.sh apply")
                     && lines[*at].split(" #").next().unwrap().trim_end().ends_with(folder)
             })
         })

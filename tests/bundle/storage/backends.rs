@@ -62,7 +62,7 @@ fn the_reported_capacity_fits_into_the_recorded_crush_maps() {
 fn clients_get_old_keys_and_a_second_apply_is_forced() {
     let bundle = bundle("mount");
     assert_eq!(cluster(&bundle)["security"]["cephx"]["csi"]["keyType"], "aes");
-    assert!(bundle["install/install.sh"].contains("--force-conflicts -k ../kubernetes/storage"));
+    assert!(bundle["install/install.sh"].contains("kubernetes/storage --force-conflicts"));
 }
 
 #[test]

@@ -40,7 +40,7 @@ fn ceph_changes_have_their_steps_in_order() {
                 "remove-disk",
                 &["ceph-evacuate-disks r-0-s-0 osd-1", "pull", "ceph-purge-disks", "site.yml"],
             ),
-            ("domain", &["--force-conflicts -k kubernetes/storage", "ceph-clean"]),
+            ("domain", &["kubernetes/storage --force-conflicts", "ceph-clean"]),
             ("move-host", &["nodes/apply.sh", "ceph-move m", "ceph-clean"]),
             ("new-pool", &["ceph-osds n-s-0=2 n-s-1=2"]),
             ("third-rack", &["ceph-monitors", "ceph-osds r-2-s-0=1"]),

@@ -31,5 +31,7 @@ def as_json(value, **options):
 
 
 def digest(path):
-    lines = [f"{line}\n" for line in path.read_text().splitlines() if not line.lstrip().startswith("#")]
+    """No recorded program reads comments or the owner's label."""
+    ignored = ("#", "aic.local/design: ")
+    lines = [f"{line}\n" for line in path.read_text().splitlines() if not line.lstrip().startswith(ignored)]
     return hashlib.sha256("".join(lines).encode()).hexdigest()

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: pool.inference
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   backoffLimit: 4
   podFailurePolicy:
@@ -63,6 +64,7 @@ metadata:
     aic.local/source: pool.training
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   backoffLimit: 4
   podFailurePolicy:

@@ -2,6 +2,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: PriorityLevelConfiguration
 metadata:
   name: aic-job-controllers
+  labels:
+    aic.local/design: atlas
 spec:
   limited:
     lendablePercent: 50
@@ -19,6 +21,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:
   name: aic-job-controllers
+  labels:
+    aic.local/design: atlas
 spec:
   distinguisherMethod:
     type: ByUser
@@ -50,6 +54,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: PriorityLevelConfiguration
 metadata:
   name: aic-node-agents
+  labels:
+    aic.local/design: atlas
 spec:
   limited:
     lendablePercent: 50
@@ -67,6 +73,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:
   name: aic-node-agents
+  labels:
+    aic.local/design: atlas
 spec:
   distinguisherMethod:
     type: ByUser
@@ -110,6 +118,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: PriorityLevelConfiguration
 metadata:
   name: aic-tenants
+  labels:
+    aic.local/design: atlas
 spec:
   limited:
     lendablePercent: 75
@@ -127,6 +137,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:
   name: aic-tenants
+  labels:
+    aic.local/design: atlas
 spec:
   distinguisherMethod:
     type: ByNamespace

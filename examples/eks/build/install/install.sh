@@ -1,5 +1,6 @@
 #!/bin/sh
-# Installs the add-ons and manifests of this bundle with kubectl and Helm. It is safe to run again.
+# Installs the add-ons and manifests of this bundle with kubectl and Helm. It first shows a plan, and
+# stops if that finds a problem. It is safe to run again.
 set -eu
 here=$(dirname "$0")
 cd "$here"
@@ -7,7 +8,11 @@ cd "$here"
 usage() {
   cat <<END
 Usage: install.sh [OPTION...]
+  --plan          Compare the bundle with the cluster, and change nothing.
   --yes           Do not ask for confirmation.
+  --adopt OBJECT  Take over an object or a release that the plan names. Repeat the option for each.
+  --skip CHECK    Skip the plan's check of rights, needs, nodes, dry-run or pods.
+  --uninstall     Remove what this design owns, after showing it. Data and the pod network stay.
   --list          List the steps and exit.
   --gpu-test      Run a test job on one GPU of each pool before the workloads start.
   --no-workloads  Do not apply kubernetes/workloads.
@@ -15,23 +20,39 @@ Usage: install.sh [OPTION...]
 END
 }
 
+refuse_option() {
+  usage >&2
+  exit 2
+}
+
 check_programs() {
-  for program in kubectl awk helm; do
-    if ! command -v "$program" >/dev/null; then
+  while IFS=$(printf '\t') read -r kind _ program _; do
+    if [ "$kind" = Program ] && ! command -v "$program" >/dev/null; then
       echo "install.sh needs $program on the PATH" >&2
       exit 2
     fi
-  done
+  done <needs.tsv
 }
 
-confirmed='' list='' gpu_test='' workloads=yes wait=yes
-for option; do
-  case $option in
+confirmed='' list='' gpu_test='' workloads=yes wait=yes only_plan='' uninstall=''
+while [ $# -gt 0 ]; do
+  case $1 in
     --yes) confirmed=yes ;;
+    --plan) only_plan=yes ;;
+    --uninstall) uninstall=yes ;;
     --list) list=yes ;;
     --gpu-test) gpu_test=yes ;;
     --no-workloads) workloads='' ;;
     --no-wait) wait='' ;;
+    --adopt | --skip)
+      [ $# -gt 1 ] || refuse_option
+      if [ "$1" = --adopt ]; then
+        export AIC_ADOPT="${AIC_ADOPT:-} $2"
+      else
+        export AIC_SKIP_CHECKS="${AIC_SKIP_CHECKS:-} $2"
+      fi
+      shift
+      ;;
     --check-programs)
       check_programs
       exit
@@ -40,23 +61,31 @@ for option; do
       usage
       exit
       ;;
-    *)
-      usage >&2
-      exit 2
-      ;;
+    *) refuse_option ;;
   esac
+  shift
 done
 
-# A webhook can refuse connections for a short time after its operator is ready.
+if [ -n "$uninstall" ]; then
+  if [ -n "$list$gpu_test" ] || [ -z "$workloads" ]; then refuse_option; fi
+  check_programs
+  if [ -n "$only_plan" ]; then exec sh uninstall.sh --plan; fi
+  exec sh uninstall.sh ${confirmed:+--yes}
+fi
+
+# A webhook can refuse connections for a short time after its operator is ready. With the exit code
+# 3, owned.sh has found somebody else's object, which does not pass with time.
 retry() {
   for delay in 5 15 40; do
-    if "$@"; then
-      return
-    fi
+    if "$@"; then return; else code=$?; fi
+    [ $code != 3 ] || return $code
     sleep $delay
   done
   "$@"
 }
+
+# Runs the dry runs that had to wait for the earlier steps.
+plan_before() { sh plan.sh --before "$1" || { current='' && exit 1; }; }
 
 # step TITLE [CONDITION]: prints the progress, and fails if the step must be skipped.
 number=0 current=''
@@ -67,16 +96,24 @@ step() {
 }
 
 explain() {
+  [ -n "$current" ] || return 0
   case $current in Wait*) ;; *) sh ready.sh --timeout 0 --only addons || true ;; esac
   echo "Step $number failed: $current. Fix the cause and run install.sh again." >&2
 }
 
 if [ -z "$list" ]; then
   check_programs
-  context=$(kubectl config current-context)
-  server=$(kubectl config view --minify -o 'jsonpath={.clusters[0].cluster.server}')
-  echo "Cluster design:  train"
-  echo "kubectl context: $context ($server)"
+  AIC_PLAN=$(mktemp -d)
+  export AIC_PLAN
+  trap '[ $? = 0 ] || explain; rm -rf "$AIC_PLAN"' EXIT
+  trap 'exit 130' INT TERM
+
+  set -- ${gpu_test:+--gpu-test}
+  [ -n "$workloads" ] || set -- "$@" --no-workloads
+  sh plan.sh "$@"
+  [ -z "$only_plan" ] || exit 0
+
+  echo
   if [ -z "$confirmed" ]; then
     printf 'Install into this context? [y/N] '
     read -r answer || answer=''
@@ -88,99 +125,85 @@ if [ -z "$list" ]; then
         ;;
     esac
   fi
-  trap '[ $? = 0 ] || explain' EXIT
+  sh plan.sh --mark-only
 fi
 
-# documents jobs|new [EXISTING]: filters the output of kustomize. Prints the jobs, or all objects
-# that are not among the EXISTING lines of the form Kind/namespace/name.
-documents() {
-  EXISTING=${2-} awk -v wanted="$1" '
-    function flush() {
-      job = kind ~ /^(JobSet)$/
-      known = index("\n" ENVIRON["EXISTING"] "\n", "\n" kind "/" value["namespace:"] "/" value["name:"] "\n")
-      if (text != "" && (wanted == "jobs" ? job : !known)) printf "---\n%s", text
-      text = ""
-    }
-    $0 == "---" { flush(); next }
-    /^[a-z]/ { section = $1 }
-    /^kind: / { kind = $2 }
-    section == "metadata:" && /^  name(space)?: / { value[$1] = $2; gsub(/"/, "", value[$1]) }
-    { text = text $0 "\n" }
-    END { flush() }'
-}
-
-# Applies a directory without the jobs that exist. Their controllers change fields such as
-# parallelism, so applying a job again would fail. `retry` turns `set -e` off, so each step returns by itself.
-apply_new_jobs() {
-  all=$(kubectl kustomize "$1") || return
-  jobs=$(printf '%s\n' "$all" | documents jobs) || return
-  existing=$(printf '%s\n' "$jobs" | kubectl get --ignore-not-found --no-headers -f - \
-    -o 'custom-columns=KIND:.kind,NAMESPACE:.metadata.namespace,NAME:.metadata.name') || return
-  existing=$(printf '%s\n' "$existing" | awk 'NF == 3 { print $1 "/" $2 "/" $3 }') || return
-  for job in $existing; do
-    echo "$job was submitted earlier. To run it again or to change it, delete it first."
-  done
-
-  rest=$(printf '%s\n' "$all" | documents new "$existing") || return
-  [ -z "$rest" ] || printf '%s\n' "$rest" | kubectl apply --server-side -f -
-}
-
 if step 'Apply kubernetes/namespaces'; then
-  retry kubectl apply --server-side -k ../kubernetes/namespaces
+  plan_before kubernetes/namespaces
+  retry sh owned.sh apply kubernetes/namespaces
 fi
 
 if step 'Install node-autoscaler'; then
-  helm upgrade --install node-autoscaler cluster-autoscaler --repo https://kubernetes.github.io/autoscaler --version 9.59.0 --namespace kube-system --values node-autoscaler/values.yaml --wait --timeout 20m
+  plan_before node-autoscaler
+  sh owned.sh check release/kube-system/node-autoscaler
+  helm upgrade --install node-autoscaler cluster-autoscaler --repo https://kubernetes.github.io/autoscaler --version 9.59.0 --namespace kube-system --values node-autoscaler/values.yaml --labels=aic.local/design=train --wait --timeout 20m
 fi
 
 if step 'Install kube-prometheus-stack'; then
+  plan_before kube-prometheus-stack
+  sh owned.sh check release/monitoring/kube-prometheus-stack
   installed=$(helm list --namespace monitoring --short --filter '^kube-prometheus-stack$')
-  helm upgrade --install kube-prometheus-stack kube-prometheus-stack --repo https://prometheus-community.github.io/helm-charts --version 88.5.3 --namespace monitoring --values kube-prometheus-stack/values.yaml --wait --timeout 20m
-  [ -n "$installed" ] || helm upgrade --install kube-prometheus-stack kube-prometheus-stack --repo https://prometheus-community.github.io/helm-charts --version 88.5.3 --namespace monitoring --values kube-prometheus-stack/values.yaml --wait --timeout 20m
+  helm upgrade --install kube-prometheus-stack kube-prometheus-stack --repo https://prometheus-community.github.io/helm-charts --version 88.5.3 --namespace monitoring --values kube-prometheus-stack/values.yaml --labels=aic.local/design=train --wait --timeout 20m
+  [ -n "$installed" ] || helm upgrade --install kube-prometheus-stack kube-prometheus-stack --repo https://prometheus-community.github.io/helm-charts --version 88.5.3 --namespace monitoring --values kube-prometheus-stack/values.yaml --labels=aic.local/design=train --wait --timeout 20m
 fi
 
 if step 'Install node-feature-discovery'; then
-  helm upgrade --install node-feature-discovery oci://registry.k8s.io/nfd/charts/node-feature-discovery --version 0.19.0 --namespace node-feature-discovery --values node-feature-discovery/values.yaml --wait --timeout 20m
+  plan_before node-feature-discovery
+  sh owned.sh check release/node-feature-discovery/node-feature-discovery
+  helm upgrade --install node-feature-discovery oci://registry.k8s.io/nfd/charts/node-feature-discovery --version 0.19.0 --namespace node-feature-discovery --values node-feature-discovery/values.yaml --labels=aic.local/design=train --wait --timeout 20m
 fi
 
 if step 'Install gpu-operator'; then
-  helm upgrade --install gpu-operator gpu-operator --repo https://helm.ngc.nvidia.com/nvidia --version v26.7.0 --namespace gpu-operator --values gpu-operator/values.yaml --wait --timeout 20m
+  plan_before gpu-operator
+  sh owned.sh check release/gpu-operator/gpu-operator
+  helm upgrade --install gpu-operator gpu-operator --repo https://helm.ngc.nvidia.com/nvidia --version v26.7.0 --namespace gpu-operator --values gpu-operator/values.yaml --labels=aic.local/design=train --wait --timeout 20m
 fi
 
 if step 'Apply kubernetes/runtime'; then
-  retry kubectl apply --server-side -k ../kubernetes/runtime
+  plan_before kubernetes/runtime
+  retry sh owned.sh apply kubernetes/runtime
 fi
 
 if step 'Apply kubernetes/gpu'; then
-  retry kubectl apply --server-side -k ../kubernetes/gpu
+  plan_before kubernetes/gpu
+  retry sh owned.sh apply kubernetes/gpu
 fi
 
 if step 'Install aws-efa-k8s-device-plugin'; then
-  helm upgrade --install aws-efa-k8s-device-plugin aws-efa-k8s-device-plugin --repo https://aws.github.io/eks-charts --version v0.5.29 --namespace kube-system --values aws-efa-k8s-device-plugin/values.yaml --wait --timeout 20m
+  plan_before aws-efa-k8s-device-plugin
+  sh owned.sh check release/kube-system/aws-efa-k8s-device-plugin
+  helm upgrade --install aws-efa-k8s-device-plugin aws-efa-k8s-device-plugin --repo https://aws.github.io/eks-charts --version v0.5.29 --namespace kube-system --values aws-efa-k8s-device-plugin/values.yaml --labels=aic.local/design=train --wait --timeout 20m
 fi
 
 if step 'Install jobset'; then
+  plan_before jobset
+  sh owned.sh check release/jobset-system/jobset
   data=$(kubectl get secret jobset-webhook-server-cert --namespace jobset-system --ignore-not-found -o 'jsonpath={.data}')
   options=$(helm upgrade --help)
   case $options in *--force-conflicts*) force=yes ;; *) force='' ;; esac
-  helm upgrade --install jobset oci://registry.k8s.io/jobset/charts/jobset --version 0.12.0 --namespace jobset-system --values jobset/values.yaml --wait --timeout 20m ${force:+--force-conflicts}
+  helm upgrade --install jobset oci://registry.k8s.io/jobset/charts/jobset --version 0.12.0 --namespace jobset-system --values jobset/values.yaml --labels=aic.local/design=train --wait --timeout 20m ${force:+--force-conflicts}
   [ -z "$data" ] || printf '{"data":%s}' "$data" | kubectl patch secret jobset-webhook-server-cert --namespace jobset-system --type merge --patch-file /dev/stdin
 fi
 
 if step 'Install kueue'; then
-  helm upgrade --install kueue oci://registry.k8s.io/kueue/charts/kueue --version 0.19.2 --namespace kueue-system --values kueue/values.yaml --wait --timeout 20m
+  plan_before kueue
+  sh owned.sh check release/kueue-system/kueue
+  helm upgrade --install kueue oci://registry.k8s.io/kueue/charts/kueue --version 0.19.2 --namespace kueue-system --values kueue/values.yaml --labels=aic.local/design=train --wait --timeout 20m
 fi
 
 if step 'Apply kubernetes/scheduling'; then
-  retry kubectl apply --server-side -k ../kubernetes/scheduling
+  plan_before kubernetes/scheduling
+  retry sh owned.sh apply kubernetes/scheduling
 fi
 
 if step 'Apply kubernetes/policy'; then
-  retry kubectl apply --server-side -k ../kubernetes/policy
+  plan_before kubernetes/policy
+  retry sh owned.sh apply kubernetes/policy
 fi
 
 if step 'Apply kubernetes/observability'; then
-  retry kubectl apply --server-side -k ../kubernetes/observability
+  plan_before kubernetes/observability
+  retry sh owned.sh apply kubernetes/observability
 fi
 
 if step 'Test one GPU of each pool' "$gpu_test"; then
@@ -188,7 +211,8 @@ if step 'Test one GPU of each pool' "$gpu_test"; then
 fi
 
 if step 'Apply kubernetes/workloads' "$workloads"; then
-  retry apply_new_jobs ../kubernetes/workloads
+  plan_before kubernetes/workloads
+  retry sh owned.sh apply kubernetes/workloads --new-jobs
 fi
 
 if step 'Wait for volumes, services and gateways' "$wait"; then

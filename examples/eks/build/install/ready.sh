@@ -28,7 +28,13 @@ work=$(mktemp -d) && trap 'rm -rf "$work"' EXIT
 k() { kubectl --request-timeout=30s --namespace "$namespace" "$@"; }
 # fields OBJECT JSONPATH: sets $a to $f from the values that | separates.
 fields() {
-  values=$(k get "$1" -o "jsonpath=$2" 2>&1) || { echo "waiting $values" | tail -n 1 && return 1; }
+  if ! values=$(k get "$1" -o "jsonpath=$2" 2>&1); then
+    case $values in
+      *Forbidden*) echo 'unchecked you may not read it' ;;
+      *) echo "waiting $values" | tr '\n' ' ' ;;
+    esac
+    return 1
+  fi
   IFS='|' read -r a b c d e f <<END
 $values
 END
@@ -55,10 +61,14 @@ volume() {
     echo 'unchecked its expansion has not finished; if that lasts, stop and start its pods'
   elif [ "$a" = Bound ]; then
     echo ok
-  elif [ -z "$c" ] && [ "$(k get "storageclass/$b" -o 'jsonpath={.volumeBindingMode}' 2>/dev/null)" = WaitForFirstConsumer ]; then
-    echo 'unchecked no scheduled pod uses it yet'
-  else
+  elif [ -n "$c" ]; then
     echo "waiting it is $a"
+  else
+    case $(k get "storageclass/$b" -o 'jsonpath={.volumeBindingMode}' 2>&1) in
+      WaitForFirstConsumer) echo 'unchecked no scheduled pod uses it yet' ;;
+      *Forbidden*) echo "unchecked it is $a, and you may not read whether its class waits for a pod" ;;
+      *) echo "waiting it is $a" ;;
+    esac
   fi
 }
 
@@ -75,7 +85,74 @@ route() {
   if [ "$state" = ok ]; then condition "$1" '.status.parents[*].conditions[?(@.type=="ResolvedRefs")]'; else echo "$state"; fi
 }
 operator() { fields "$1" '{.status.state}' || return 0; if [ "$a" = ready ]; then echo ok; else echo "waiting its state is ${a:-unknown}"; fi; }
-job() { fields "$1" '{.metadata.name}' || return 0; echo "unchecked follow it with \`kubectl -n $namespace get $1\`"; }
+
+# A job counts as ready when its pods are scheduled. One that waits in its queue is only listed.
+job() {
+  if ! state=$(fields "$1" '{.metadata.name}'); then
+    case $state in *NotFound*) echo 'unchecked it was not submitted, or it has finished and is deleted' ;; *) echo "$state" ;; esac
+    return
+  fi
+  fields "$1" '{.metadata.uid}|{.spec.suspend}{.spec.runPolicy.suspend}|{.metadata.labels.kueue\.x-k8s\.io/queue-name}|{.status.conditions[?(@.status=="True")].type} {.status.state.phase} {.status.jobDeploymentStatus}|{.status.rayClusterName}|{.spec.queue}' || return 0
+
+  case "$d" in
+    *Complete* | *Succeeded*) echo ok ;;
+    *Failed* | *Aborted*) echo "unchecked it has failed; see \`kubectl -n $namespace describe $1\`" ;;
+    *) if [ "$b" = true ]; then suspended_job "$a" "$c"; else job_pods "$1" "$e" "$f" "$d"; fi ;;
+  esac
+}
+
+# suspended_job UID QUEUE: Kueue writes its reason into the job's Workload.
+suspended_job() {
+  [ -n "$2" ] || { echo 'unchecked it is suspended' && return; }
+  reason=$(k get workloads.kueue.x-k8s.io --selector "kueue.x-k8s.io/job-uid=$1" \
+    -o 'jsonpath={range .items[*].status.conditions[?(@.type=="QuotaReserved")]}{.reason}: {.message}{end}' 2>/dev/null) || reason=''
+  case $reason in
+    Inadmissible*) echo "waiting queue $2 cannot admit it: ${reason#*: }" ;;
+    *) echo "unchecked queue $2 holds it${reason:+: ${reason#*: }}" ;;
+  esac
+}
+
+# job_pods OBJECT RAY_CLUSTER VOLCANO_QUEUE PHASE
+job_pods() {
+  case $1 in
+    job.batch/*) selector=batch.kubernetes.io/job-name=${1#*/} ;;
+    job.batch.volcano.sh/*) selector=volcano.sh/job-name=${1#*/} ;;
+    jobset* | trainjob*) selector=jobset.sigs.k8s.io/jobset-name=${1#*/} ;;
+    rayjob*) selector=ray.io/cluster=${2:-${1#*/}} ;;
+    *) selector=training.kubeflow.org/job-name=${1#*/} ;;
+  esac
+  if ! all=$(k get pods --selector "$selector" \
+    -o 'jsonpath={range .items[*]}pod {.spec.nodeName}|{.status.conditions[?(@.type=="PodScheduled")].message}{"\n"}{end}' 2>&1); then
+    case $all in *Forbidden*) echo 'unchecked you may not list its pods' ;; *) echo "waiting $all" ;; esac
+    return
+  fi
+
+  pending=$(printf '%s\n' "$all" | sed -n 's/^pod |/ /p' | head -n 1)
+  if [ -n "$all" ] && [ -z "$pending" ]; then
+    echo ok
+  elif [ -n "$all" ]; then
+    case $pending in
+      *[Qq]ueue*[Qq]uota* | *[Qq]uota*[Qq]ueue* | *OverLimit* | *OverQuota*) echo "unchecked its queue holds it:$pending" ;;
+      *) echo "waiting a pod is not scheduled:$pending" ;;
+    esac
+  else
+    job_without_pods "$@"
+  fi
+}
+
+job_without_pods() {
+  # The Jobs of a JobSet have its name as their prefix.
+  reason=$(k get events --field-selector type=Warning --sort-by .lastTimestamp \
+    -o 'jsonpath={range .items[*]}{.involvedObject.kind} {.involvedObject.name} {.message}{"\n"}{end}' 2>/dev/null |
+    awk -v name="${1#*/}" '$1 != "Pod" && ($2 == name || index($2, name "-") == 1) { $1 = $2 = ""; last = substr($0, 3) } END { print last }')
+
+  case $3:$4:$reason in
+    *'exceeded quota'*) echo "unchecked the quota holds it: $reason" ;;
+    ?*:*Pending*:*) echo "unchecked queue $3 holds it${reason:+: $reason}" ;;
+    *:*:) echo 'waiting its controller has created no pod' ;;
+    *) echo "waiting its controller cannot create a pod: $reason" ;;
+  esac
+}
 
 # is_allowed CIDR...: whether this machine, with the address that it uses for the API server, is in an IPv4 range.
 is_allowed() {
@@ -121,7 +198,11 @@ request() {
 missing=' '
 needs() {
   namespace=$2
-  found=$(k get "$1/$3" --ignore-not-found -o name)
+  if ! found=$(k get "$1/$3" --ignore-not-found -o name 2>"$work/error"); then
+    grep -q Forbidden "$work/error" || { cat "$work/error" >&2 && exit 1; }
+    printf '  %s %s/%s: you may not read it\n' "$1" "$2" "$3" >>"$work/unchecked"
+    return
+  fi
   [ -n "$found" ] || { missing="$missing$2/$3 " && printf '  %s\n' "$4" >>"$work/missing"; }
 }
 
@@ -173,6 +254,10 @@ skip_devices() { printf '  devices of pool %s: %s\n' "$1" "$2" >>"$work/unchecke
 expect() {
   if ! kubectl --request-timeout=60s get nodes --selector "$3" \
     -o 'jsonpath={range .items[*]}{.metadata.name} {.status.allocatable}{"\n"}{end}' >"$work/allocatable" 2>"$work/error"; then
+    if grep -q Forbidden "$work/error"; then
+      skip_devices "$1" 'you may not list nodes'
+      return
+    fi
     printf '|nodes|devices of pool %s: %s\n' "$1" "$(tail -n 1 "$work/error")" >>"$work/waiting"
     return
   fi
@@ -274,9 +359,11 @@ explain() {
     done
   done <"$work/waiting"
 }
-# Waiting longer than five minutes does not help a workload whose newest pod crashes or cannot get its image.
+# Waiting longer than five minutes does not help a workload whose newest pod crashes or cannot get its image,
+# or a job whose pods are refused.
 is_stuck() {
   [ $(($(date +%s) - began)) -gt 300 ] || return 1
+  if grep -q 'its controller cannot create a pod' "$work/waiting"; then return; fi
   while IFS='|' read -r namespace item _; do
     case " $workload_namespaces " in *" $namespace "*) unready_pods "$item" | tail -n 1 ;; esac
   done <"$work/waiting" | awk '$2 >= 5 || $3 ~ /Image|ConfigError/ { found = 1 } END { exit !found }'

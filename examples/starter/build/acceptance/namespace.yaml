@@ -7,3 +7,4 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     pod-security.kubernetes.io/enforce: privileged
+    aic.local/design: starter

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: pool.gpus
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   backoffLimit: 4
   podFailurePolicy:

@@ -2,6 +2,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: PriorityLevelConfiguration
 metadata:
   name: aic-job-controllers
+  labels:
+    aic.local/design: starter
 spec:
   limited:
     lendablePercent: 50
@@ -19,6 +21,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:
   name: aic-job-controllers
+  labels:
+    aic.local/design: starter
 spec:
   distinguisherMethod:
     type: ByUser
@@ -47,6 +51,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: PriorityLevelConfiguration
 metadata:
   name: aic-node-agents
+  labels:
+    aic.local/design: starter
 spec:
   limited:
     lendablePercent: 50
@@ -64,6 +70,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:
   name: aic-node-agents
+  labels:
+    aic.local/design: starter
 spec:
   distinguisherMethod:
     type: ByUser
@@ -98,6 +106,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: PriorityLevelConfiguration
 metadata:
   name: aic-tenants
+  labels:
+    aic.local/design: starter
 spec:
   limited:
     lendablePercent: 75
@@ -115,6 +125,8 @@ apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:
   name: aic-tenants
+  labels:
+    aic.local/design: starter
 spec:
   distinguisherMethod:
     type: ByNamespace

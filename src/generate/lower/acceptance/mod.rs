@@ -19,6 +19,7 @@ use crate::language::design::{
 use crate::support::versions;
 
 const NAMESPACE: &str = "aic-acceptance";
+pub(super) const NAMESPACE_FILE: &str = "acceptance/namespace.yaml";
 pub(super) const SMOKE_TEST: &str = "acceptance/smoke.yaml";
 
 pub(super) fn lower(c: &Compilation, artifacts: &mut Artifacts) {
@@ -30,7 +31,7 @@ pub(super) fn lower(c: &Compilation, artifacts: &mut Artifacts) {
         let builder = ObjectBuilder { design: &c.design };
         let namespace = builder.cluster(&c.design.cluster.at, NAMESPACE, Namespace::default());
         let namespace = namespace.label("pod-security.kubernetes.io/enforce", "privileged");
-        artifacts.objects("acceptance/namespace.yaml", vec![namespace]);
+        artifacts.objects(NAMESPACE_FILE, vec![namespace]);
         artifacts.text("acceptance/all_reduce.py", include_str!("all_reduce.py"));
     }
     artifacts.text("acceptance/collect.sh", include_str!("collect.sh"));

@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 use super::super::Artifacts;
 use super::super::object::Document;
+use super::Order;
 use super::order::serves;
-use super::{Order, patches, remote};
 use crate::generate::Compilation;
 use crate::plan::addons::Chart;
 use crate::plan::addons::Release;
@@ -23,14 +23,17 @@ pub(super) fn lower(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
         (0..charts.len()).map(|index| release(order, &charts, index, &folders)).collect();
     let file = json!({
         "repositories": repositories(&charts),
-        "helmDefaults": { "createNamespace": false, "wait": true, "timeout": 1200 },
+        "helmDefaults": {
+            "createNamespace": false, "wait": true, "timeout": 1200,
+            "syncArgs": [super::script::mark_option(c)],
+        },
         "releases": releases,
     });
     let document = Document::file(&file, "cluster.gitops", c.design.cluster.at.head)
         .because(
             "",
-            "Run `helmfile apply` in this directory. After the hosts have joined, run \
-            ../kubernetes/nodes/apply.sh once.",
+            "Run `sh plan.sh --mark` and `helmfile apply` in this directory. After the hosts have \
+            joined, run ../kubernetes/nodes/apply.sh once.",
         )
         .because(
             "/helmDefaults/createNamespace",
@@ -57,12 +60,16 @@ fn repositories(releases: &[&Release]) -> Vec<Value> {
 fn presync_hooks(release: &Release, folders: &[&Release], order: &Order) -> Vec<Value> {
     let is_first = release.needs.is_empty();
     let needed = order.folders_before(release);
-    let early = order.directories().into_iter().filter(|step| {
-        step.folder
-            .map_or(is_first, |folder| folder == Folder::Namespaces || needed.contains(&folder))
+    let early = order.directories().into_iter().filter(|step| match step.folder {
+        None => is_first,
+        Some(folder) => {
+            order.has(folder) && folder == Folder::Namespaces || needed.contains(&folder)
+        }
     });
-    let mut hooks: Vec<_> =
-        early.map(|step| apply("presync", &format!("../{}", step.path))).collect();
+
+    let owned = format!("release/{}/{}", release.chart.namespace, release.chart.name);
+    let mut hooks = vec![hook("presync", "sh", ["owned.sh", "check", &owned])];
+    hooks.extend(early.map(|step| apply("presync", &step.path)));
     // A declared add-on may select a pool by its node label.
     if release.span != Default::default() && order.labels_nodes {
         hooks.push(hook("presync", "../kubernetes/nodes/apply.sh", []));
@@ -72,17 +79,9 @@ fn presync_hooks(release: &Release, folders: &[&Release], order: &Order) -> Vec<
             super::command_before(release)
                 .map(|command| hook("presync", "kubectl", command.split(' '))),
         );
-        hooks.push(apply("presync", &kustomize_path(release)));
+        hooks.push(apply("presync", &release.chart.name));
     }
     hooks
-}
-
-/// An operator's local overlay if it has patches, or else its remote directory.
-fn kustomize_path(release: &Release) -> String {
-    match patches(release) {
-        Some(_) => release.chart.name.to_owned(),
-        None => remote(&release.chart),
-    }
 }
 
 fn release(order: &Order, releases: &[&Release], index: usize, manifests: &[&Release]) -> Value {
@@ -159,12 +158,8 @@ fn hooks(order: &Order, folder: Folder) -> Vec<Value> {
         .iter()
         .map(|command| hook("postsync", "kubectl", command.split(' ')))
         .collect();
-    let options = waits.apply_options;
-    out.push(hook(
-        "postsync",
-        "kubectl",
-        format!("apply {options} -k ../kubernetes/{folder}").split(' '),
-    ));
+    let apply = format!("owned.sh apply kubernetes/{folder}{}", waits.apply_options);
+    out.push(hook("postsync", "sh", apply.split(' ')));
     out.extend(waits.after.map(|script| hook("postsync", "sh", ["-c", script])));
     out
 }
@@ -174,6 +169,6 @@ fn hook<'a>(event: &str, command: &str, args: impl IntoIterator<Item = &'a str>)
     json!({ "events": [event], "showlogs": true, "command": command, "args": args })
 }
 
-fn apply(event: &str, path: &str) -> Value {
-    hook(event, "kubectl", ["apply", "--server-side", "-k", path])
+fn apply(event: &str, unit: &str) -> Value {
+    hook(event, "sh", ["owned.sh", "apply", unit])
 }

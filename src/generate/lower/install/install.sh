@@ -1,5 +1,6 @@
 #!/bin/sh
-# Installs the add-ons and manifests of this bundle with kubectl and Helm. It is safe to run again.
+# Installs the add-ons and manifests of this bundle with kubectl and Helm. It first shows a plan, and
+# stops if that finds a problem. It is safe to run again.
 set -eu
 here=$(dirname "$0")
 cd "$here"
@@ -7,7 +8,11 @@ cd "$here"
 usage() {
   cat <<END
 Usage: install.sh [OPTION...]
+  --plan          Compare the bundle with the cluster, and change nothing.
   --yes           Do not ask for confirmation.
+  --adopt OBJECT  Take over an object or a release that the plan names. Repeat the option for each.
+  --skip CHECK    Skip the plan's check of rights, needs, nodes, dry-run or pods.
+  --uninstall     Remove what this design owns, after showing it. Data and the pod network stay.
   --list          List the steps and exit.
   --gpu-test      Run a test job on one GPU of each pool before the workloads start.
   --no-workloads  Do not apply kubernetes/workloads.
@@ -15,23 +20,39 @@ Usage: install.sh [OPTION...]
 END
 }
 
+refuse_option() {
+  usage >&2
+  exit 2
+}
+
 check_programs() {
-  for program in @PROGRAMS@; do
-    if ! command -v "$program" >/dev/null; then
+  while IFS=$(printf '\t') read -r kind _ program _; do
+    if [ "$kind" = Program ] && ! command -v "$program" >/dev/null; then
       echo "install.sh needs $program on the PATH" >&2
       exit 2
     fi
-  done
+  done <needs.tsv
 }
 
-confirmed='' list='' gpu_test='' workloads=yes wait=yes
-for option; do
-  case $option in
+confirmed='' list='' gpu_test='' workloads=yes wait=yes only_plan='' uninstall=''
+while [ $# -gt 0 ]; do
+  case $1 in
     --yes) confirmed=yes ;;
+    --plan) only_plan=yes ;;
+    --uninstall) uninstall=yes ;;
     --list) list=yes ;;
     --gpu-test) gpu_test=yes ;;
     --no-workloads) workloads='' ;;
     --no-wait) wait='' ;;
+    --adopt | --skip)
+      [ $# -gt 1 ] || refuse_option
+      if [ "$1" = --adopt ]; then
+        export AIC_ADOPT="${AIC_ADOPT:-} $2"
+      else
+        export AIC_SKIP_CHECKS="${AIC_SKIP_CHECKS:-} $2"
+      fi
+      shift
+      ;;
     --check-programs)
       check_programs
       exit
@@ -40,23 +61,31 @@ for option; do
       usage
       exit
       ;;
-    *)
-      usage >&2
-      exit 2
-      ;;
+    *) refuse_option ;;
   esac
+  shift
 done
 
-# A webhook can refuse connections for a short time after its operator is ready.
+if [ -n "$uninstall" ]; then
+  if [ -n "$list$gpu_test" ] || [ -z "$workloads" ]; then refuse_option; fi
+  check_programs
+  if [ -n "$only_plan" ]; then exec sh uninstall.sh --plan; fi
+  exec sh uninstall.sh ${confirmed:+--yes}
+fi
+
+# A webhook can refuse connections for a short time after its operator is ready. With the exit code
+# 3, owned.sh has found somebody else's object, which does not pass with time.
 retry() {
   for delay in 5 15 40; do
-    if "$@"; then
-      return
-    fi
+    if "$@"; then return; else code=$?; fi
+    [ $code != 3 ] || return $code
     sleep $delay
   done
   "$@"
 }
+
+# Runs the dry runs that had to wait for the earlier steps.
+plan_before() { sh plan.sh --before "$1" || { current='' && exit 1; }; }
 
 # step TITLE [CONDITION]: prints the progress, and fails if the step must be skipped.
 number=0 current=''
@@ -67,16 +96,24 @@ step() {
 }
 
 explain() {
+  [ -n "$current" ] || return 0
   case $current in Wait*) ;; *) sh ready.sh --timeout 0 --only addons || true ;; esac
   echo "Step $number failed: $current. Fix the cause and run install.sh again." >&2
 }
 
 if [ -z "$list" ]; then
   check_programs
-  context=$(kubectl config current-context)
-  server=$(kubectl config view --minify -o 'jsonpath={.clusters[0].cluster.server}')
-  echo "Cluster design:  @CLUSTER@"
-  echo "kubectl context: $context ($server)"
+  AIC_PLAN=$(mktemp -d)
+  export AIC_PLAN
+  trap '[ $? = 0 ] || explain; rm -rf "$AIC_PLAN"' EXIT
+  trap 'exit 130' INT TERM
+
+  set -- ${gpu_test:+--gpu-test}
+  [ -n "$workloads" ] || set -- "$@" --no-workloads
+  sh plan.sh "$@"
+  [ -z "$only_plan" ] || exit 0
+
+  echo
   if [ -z "$confirmed" ]; then
     printf 'Install into this context? [y/N] '
     read -r answer || answer=''
@@ -88,5 +125,5 @@ if [ -z "$list" ]; then
         ;;
     esac
   fi
-  trap '[ $? = 0 ] || explain' EXIT
+  sh plan.sh --mark-only
 fi

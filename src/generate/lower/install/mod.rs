@@ -6,6 +6,7 @@ pub(crate) mod contents;
 mod devices;
 mod flux;
 mod helmfile;
+pub(crate) mod inventory;
 mod olm;
 mod order;
 mod readme;
@@ -53,7 +54,12 @@ pub(super) fn finish(c: &Compilation, artifacts: &mut Artifacts) {
     if gitops == Gitops::Argocd {
         add_list_defaults(artifacts);
     }
-    if gitops == Gitops::Flux || gitops == Gitops::Argocd && has_units(c) {
+    let keeps_empty_units = match gitops {
+        Gitops::Flux => !c.design.lock.has(Defaults::PREFIXED_UNITS),
+        Gitops::Argocd => has_units(c),
+        Gitops::None | Gitops::Helmfile => false,
+    };
+    if keeps_empty_units {
         add_empty_directories(c, artifacts);
     }
 }

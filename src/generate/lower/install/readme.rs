@@ -4,10 +4,9 @@
 use std::fmt::Write as _;
 
 use super::super::Artifacts;
-use super::{Order, remote, script};
+use super::{Order, script};
 use crate::generate::Compilation;
 use crate::language::design::Gitops;
-use crate::plan::addons::Chart;
 use crate::plan::addons::Release;
 use crate::plan::addons::operators::Wave;
 use crate::support::versions;
@@ -124,7 +123,8 @@ fn mirror_note(mirror: &str) -> String {
     )
 }
 
-const HELMFILE: &str = "\n```sh\ncd install\nhelmfile apply\n../kubernetes/nodes/apply.sh\n```\n\n\
+const HELMFILE: &str = "\n```sh\ncd install\nsh plan.sh --mark\nhelmfile apply\n\
+    ../kubernetes/nodes/apply.sh\n```\n\n\
     Then apply the directories in `kubernetes/` that do not belong to an operator. Follow the \
     order in the bundle's README. `helmfile apply` needs the helm-diff plugin. Its hooks run only \
     for releases that change, so run `helmfile sync` after other changes.\n";
@@ -132,14 +132,18 @@ const HELMFILE: &str = "\n```sh\ncd install\nhelmfile apply\n../kubernetes/nodes
 const NODES: &str = "Configure nodes separately with `kubernetes/nodes/apply.sh`, because a Node \
     that is applied before its host joins loses its taints.";
 
+const PLAN: &str = "First run `sh install/install.sh --plan` in the bundle. The controller does \
+    not check who owns an object, so continue only if the plan passes.\n\n";
+
 const JOBS: &str = "The controller submits each job once, and ignores later edits of it. To run a \
     job again or to change it, push first and then delete the job. The controller then submits it \
     again. To stop a job for good, remove it from the design.";
 
 fn argocd(c: &Compilation, releases: &[&Release]) -> String {
     format!(
-        "\n{}{NODES}\n\nInstall Argo CD 3.2 or later in the namespace `argocd`, and give it access \
-        to your Git repository. Push the bundle as `{}`. Then run this in the bundle, with the URL \
+        "\n{PLAN}{}{NODES}\n\nInstall Argo CD 3.2 or later in the namespace `argocd`, and give \
+        it access to your Git repository. Push the bundle as `{}`. Then run this in the bundle, \
+        with the URL \
         of the repository:\n\n```sh\nsh install/argocd/connect.sh REPOSITORY\n```\n\n\
         The script adds a health check for Applications to `argocd-cm`, and applies the root \
         Application, which prunes and heals. A second argument selects a branch or tag. Run the \
@@ -161,10 +165,20 @@ fn flux(c: &Compilation, releases: &[&Release]) -> String {
 
     let file = super::in_repository(c, "install/flux/kustomizations.yaml");
     let resource = serde_json::Value::from(format!("../../../{file}"));
+    let source = match &cluster.names.git_source {
+        Some(name) => format!(
+            "The GitRepository `{name}` must have the bundle. Below, replace `{watched}` with a \
+            path that Flux already applies."
+        ),
+        None => format!(
+            "Run `flux bootstrap` with `--path={watched}`, which creates the GitRepository \
+            `flux-system`."
+        ),
+    };
     format!(
-        "\n{}{NODES}\n\nUse Flux 2.5 or later. Run `flux bootstrap` with `--path={watched}`, which \
-        creates the GitRepository `flux-system`. That path must not contain the bundle. Then run \
-        this at the top of the repository, and push the file together with the bundle:\n\n```sh\n\
+        "\n{PLAN}{}{NODES}\n\nUse Flux 2.5 or later. {source} That path must not contain the \
+        bundle. Then run this at the top of the repository, and push the file together with the \
+        bundle:\n\n```sh\n\
         mkdir -p {watched}/aic\ncat > {watched}/aic/kustomization.yaml <<'END'\n\
         apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources:\n\
         - {resource}\nEND\n```\n\nA Kustomization fails until the CRDs and webhooks that it needs \
@@ -176,19 +190,12 @@ fn flux(c: &Compilation, releases: &[&Release]) -> String {
 /// Instructions to install the pod network manually first, because the GitOps controller that
 /// manages the network also needs it to run.
 fn pod_network_first(releases: &[&Release]) -> String {
-    let first = releases.iter().filter(|r| r.wave == Wave::PodNetwork);
-    let (kinds, networks): (Vec<&Chart>, Vec<&Chart>) =
-        first.map(|r| &r.chart).partition(|chart| chart.is_folder());
-    let before = kinds.iter().map(|chart| {
-        format!("Before you run Helm, run `kubectl apply --server-side -k \"{}\"`. ", remote(chart))
-    });
-    networks.first().map_or(String::new(), |chart| {
+    let mut charts = releases.iter().filter(|r| r.wave == Wave::PodNetwork).map(|r| &r.chart);
+    charts.find(|chart| !chart.is_folder()).map_or(String::new(), |chart| {
         format!(
-            "The GitOps controller needs the pod network to run, so first install `{}` with Helm, \
-            using the values of its release. `install.sh` does this. The controller manages the \
-            release after that. {}",
-            chart.name,
-            before.collect::<String>()
+            "The GitOps controller needs the pod network to run, so run `install.sh`, which \
+            installs `{}` with Helm. The controller manages the release after that. ",
+            chart.name
         )
     })
 }
@@ -196,13 +203,12 @@ fn pod_network_first(releases: &[&Release]) -> String {
 fn commands(c: &Compilation, artifacts: &Artifacts) -> String {
     let order = Order::new(c, artifacts);
     let steps = script::render(c, &order, order.operator_steps()).into_iter();
-    let lines: Vec<String> = steps.flat_map(|step| step.commands).collect();
+    let lines: Vec<String> =
+        steps.flat_map(|step| step.commands).map(|command| command.to_string()).collect();
     format!(
-        "\nRun `install.sh` to install the operators and all manifests. It shows the kubectl \
-        context \
-        and asks before it starts, and you can run it again after a failure. It uses these \
-        commands \
-        for the operators:\n\n```sh\ncd install\n{}\n```\n",
+        "\nRun `install.sh` to install the operators and all manifests. It shows its plan and asks \
+        before it starts, and you can run it again after a failure. It uses these commands for the \
+        operators:\n\n```sh\ncd install\n{}\n```\n",
         lines.join("\n")
     )
 }

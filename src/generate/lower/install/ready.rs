@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use serde_json::Value;
 
 use super::super::Artifacts;
-use super::super::secrets::{self, Required, Use};
+use super::super::secrets::{Required, Use};
 use super::claims::Claims;
 use crate::generate::Compilation;
 use crate::k8s::manifests::Object;
@@ -18,7 +18,7 @@ use crate::support::base::folder::Folder;
 
 /// The API group and kind of each object that the script waits for, and the function that reads
 /// its state.
-const KINDS: [(&str, &str, &str); 20] = [
+const KINDS: [(&str, &str, &str); 22] = [
     ("", "PersistentVolumeClaim", "volume"),
     ("apps", "Deployment", "pods"),
     ("apps", "StatefulSet", "pods"),
@@ -39,17 +39,18 @@ const KINDS: [(&str, &str, &str); 20] = [
     ("batch.volcano.sh", "Job", "job"),
     ("trainer.kubeflow.org", "TrainJob", "job"),
     ("ray.io", "RayJob", "job"),
+    ("kubeflow.org", "MPIJob", "job"),
+    ("kubeflow.org", "PyTorchJob", "job"),
 ];
 
 /// Writes the script. Must run after the patches, which can rename and delete objects.
-pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
-    let required = secrets::required(c);
-    let mut checks = ObjectChecks::of(&c.design, artifacts, &required);
+pub(in super::super) fn lower(c: &Compilation, required: &[Required], artifacts: &mut Artifacts) {
+    let mut checks = ObjectChecks::of(&c.design, artifacts, required);
     for manifest in &c.manifests {
         checks.workloads.extend(manifest.objects.iter().filter_map(manifest_line));
     }
     for route in &c.design.routes() {
-        checks.workloads.push(request_line(&c.design, route, &required));
+        checks.workloads.push(request_line(&c.design, route, required));
     }
 
     // A private load balancer in a cloud is usually out of reach for the administrator's machine.
@@ -62,7 +63,7 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
 
     for (name, lines) in [
         ("prerequisites", required.iter().map(prerequisite_line).collect()),
-        ("addons", addon_lines(c, &required)),
+        ("addons", addon_lines(c, required)),
         ("infrastructure", checks.infrastructure),
         ("devices", super::devices::lines(c)),
         ("workloads", checks.workloads),
@@ -162,7 +163,10 @@ fn reader(group: &str, kind: &str) -> Option<(&'static str, String)> {
 fn manifest_line(object: &Object) -> Option<String> {
     let (function, resource) = reader(object.group(), &object.kind)?;
     let name = object.root.get("metadata")?.get("name")?.text()?;
-    Some(words(["copied", function, &object.home, &format!("{resource}/{name}")]))
+
+    // A job is only followed until its pods are scheduled, which no missing Secret prevents.
+    let check = if function == "job" { "object" } else { "copied" };
+    Some(words([check, function, &object.home, &format!("{resource}/{name}")]))
 }
 
 fn object_line(claims: &Claims, object: &Value, required: &[Required]) -> Option<String> {

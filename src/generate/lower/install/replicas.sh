@@ -47,19 +47,20 @@ take_back() {
 keep_autoscaler() {
   for autoscaler in HorizontalPodAutoscaler ScaledObject; do
     [ "$autoscaler" != "$5" ] || continue
-    case $autoscalers in *" $autoscaler/$3/$4 "*) ;; *) continue ;; esac
+    case $autoscaler:$served in ScaledObject:*' keda.sh/'* | Horizontal*) ;; *) continue ;; esac
+    if ! manager=$(kubectl get "$autoscaler" "$4" --namespace "$3" --ignore-not-found \
+      -o 'jsonpath={.metadata.labels.app\.kubernetes\.io/managed-by}' 2>&1); then
+      case $manager in *Forbidden*) ;; *) echo "$manager" >&2 && exit 1 ;; esac
+      echo "Not checked: whether $4 still has a $autoscaler, because you may not read it."
+    fi
+    [ "$manager" = aic ] || continue
 
     # The autoscaler can write the number until it is gone, and only it shows that work is left.
     [ "$5" != none ] || take_back "$@"
-    kubectl delete "$autoscaler" "$4" --namespace "$3" --ignore-not-found
+    sh "$(dirname "$0")/owned.sh" delete "$(echo "$autoscaler" | tr '[:upper:]' '[:lower:]')/$3/$4"
     [ "$5" != none ] || take_back "$@"
   done
 }
 
 served=$(kubectl api-versions)
 served=" $(printf '%s\n' "$served" | tr '\n' ' ')"
-
-kinds=horizontalpodautoscalers.autoscaling
-case $served in *' keda.sh/'*) kinds=$kinds,scaledobjects.keda.sh ;; esac
-autoscalers=$(kubectl get "$kinds" --all-namespaces --selector app.kubernetes.io/managed-by=aic \
-  -o 'jsonpath={range .items[*]} {.kind}/{.metadata.namespace}/{.metadata.name} {end}')

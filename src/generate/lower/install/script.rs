@@ -1,12 +1,11 @@
 //! The ordered kubectl and Helm commands that install a bundle, and `install/install.sh`.
 
-use std::fmt::Write as _;
+use std::fmt::{self, Write as _};
 
 use super::super::acceptance;
-use super::super::kinds::strings;
-use super::super::{Artifacts, yaml};
-use super::contents::is_job;
-use super::{Order, order, patches, remote};
+use super::super::{Artifacts, owner, yaml};
+use super::inventory::{self, FLOW_CONTROL};
+use super::{Order, order};
 use crate::generate::Compilation;
 use crate::plan::addons::operators::Wave;
 use crate::plan::addons::{Chart, Release};
@@ -14,72 +13,144 @@ use crate::plan::objects::owners;
 use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
-/// Commands that run in `install/` and are safe to repeat.
+/// The files that are the same in every bundle.
+const TOOLS: [(&str, &str); 8] = [
+    ("install/dependents.sh", include_str!("dependents.sh")),
+    ("install/dry-run.sh", include_str!("dry-run.sh")),
+    ("install/needs.sh", include_str!("needs.sh")),
+    ("install/objects.tmpl", include_str!("objects.tmpl")),
+    ("install/owned.sh", include_str!("owned.sh")),
+    ("install/plan.sh", include_str!("plan.sh")),
+    ("install/survey.sh", include_str!("survey.sh")),
+    ("install/uninstall.sh", include_str!("uninstall.sh")),
+];
+
+/// A command that runs in `install/` and is safe to repeat.
+pub(super) enum Command {
+    Shell(String),
+    /// Applies a row of `contents.tsv`.
+    Apply {
+        unit: String,
+        options: &'static str,
+    },
+    /// Fails if somebody else has the release.
+    CheckRelease {
+        namespace: String,
+        name: String,
+    },
+}
+
+impl Command {
+    fn apply(unit: impl Into<String>) -> Self {
+        Self::Apply { unit: unit.into(), options: "" }
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Shell(text) => f.write_str(text),
+            Self::Apply { unit, options } => write!(f, "sh owned.sh apply {unit}{options}"),
+            Self::CheckRelease { namespace, name } => {
+                write!(f, "sh owned.sh check release/{namespace}/{name}")
+            }
+        }
+    }
+}
+
 pub(super) struct Step {
     title: String,
-    pub commands: Vec<String>,
+    pub commands: Vec<Command>,
     /// The shell variable that must be set for the step to run.
     condition: Option<&'static str>,
 }
 
 impl Step {
-    fn new(title: impl Into<String>, commands: Vec<String>) -> Self {
+    fn new(title: impl Into<String>, commands: Vec<Command>) -> Self {
         Self { title: title.into(), commands, condition: None }
+    }
+
+    fn text(&self) -> String {
+        let condition = self.condition.map_or(String::new(), |name| format!(" \"${name}\""));
+        let mut out = format!("\nif step {}{condition}; then\n", shell_word(&self.title));
+
+        for command in &self.commands {
+            let _ = match command {
+                Command::Shell(_) => writeln!(out, "  {command}"),
+                Command::Apply { unit, .. } => {
+                    writeln!(out, "  plan_before {unit}\n  retry {command}")
+                }
+                Command::CheckRelease { name, .. } => {
+                    writeln!(out, "  plan_before {name}\n  {command}")
+                }
+            };
+        }
+        out + "fi\n"
     }
 }
 
-/// Writes `install/install.sh`. Must run after all manifests are generated.
-pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
+/// Writes `install/install.sh` and its tools, and returns the programs that they call. Must run
+/// after all manifests are generated.
+pub fn lower(c: &Compilation, artifacts: &mut Artifacts) -> Vec<&'static str> {
     super::replicas::lower(c, artifacts);
 
-    let (order, mut steps) = (Order::new(c, artifacts), Vec::new());
-    if artifacts.files.contains_key("control-plane/flowcontrol.yaml") {
-        let apply = "kubectl apply --server-side -f ../control-plane/flowcontrol.yaml";
-        steps.push(Step::new("Configure API Priority and Fairness", strings([apply])));
+    let order = Order::new(c, artifacts);
+    inventory::lower(c, &order, artifacts);
+    for (path, text) in TOOLS {
+        artifacts.text(path, text);
     }
-    let gitops = c.design.cluster.gitops;
-    if gitops.controlled() {
-        steps.extend(bootstrap_steps(c, &order));
-    } else {
-        steps.extend(render(c, &order, order.infrastructure_steps()));
-        add_workload_steps(c, &order, artifacts, &mut steps);
-        let ready = "sh ready.sh --only \"$([ -n \"$workloads\" ] || echo infrastructure)\"";
-        let step = Step::new("Wait for volumes, services and gateways", strings([ready]));
-        steps.push(Step { condition: Some("wait"), ..step });
-    }
-    let uses_helm =
-        steps.iter().flat_map(|step| &step.commands).any(|line| line.starts_with("helm"));
-    let programs = [
-        ("kubectl awk", true),
-        (" helm", uses_helm),
-        // kubectl fetches a remote kustomization with Git.
-        (" git", c.addons.releases.iter().any(|release| release.chart.is_folder())),
-        (" curl", !c.design.routes().is_empty()),
-    ];
-    let programs = String::from_iter(programs.iter().filter(|row| row.1).map(|row| row.0));
-    let mut out = include_str!("install.sh")
-        .replace("@TOTAL@", &steps.len().to_string())
-        .replace("@PROGRAMS@", &programs)
-        .replace("@CLUSTER@", &c.design.cluster.name);
-    if steps.iter().flat_map(|step| &step.commands).any(|line| line.contains("apply_new_jobs")) {
-        out += &include_str!("jobs.sh").replace("@JOB_KINDS@", &job_kinds(c).join("|"));
-    }
-    for Step { title, commands, condition } in steps {
-        let condition = condition.map_or(String::new(), |name| format!(" \"${name}\""));
-        let _ = writeln!(out, "\nif step {}{condition}; then", shell_word(&title));
-        for command in commands {
-            let retry = if command.starts_with("kubectl apply") { "retry " } else { "" };
-            let _ = writeln!(out, "  {retry}{command}");
-        }
-        out += "fi\n";
-    }
+
+    let steps = steps(c, &order, artifacts);
+    let mut out = include_str!("install.sh").replace("@TOTAL@", &steps.len().to_string());
+    out.extend(steps.iter().map(Step::text));
     // Not every script reads these variables.
     out += "\n: \"$gpu_test\" \"$workloads\" \"$wait\"\n";
-    if gitops.controlled() {
+    if c.design.cluster.gitops.controlled() {
         out += "echo 'The GitOps controller installs the rest. Set it up as described in \
             install/README.md.'\n";
     }
     artifacts.text("install/install.sh", out);
+
+    programs(c, &order)
+}
+
+fn steps(c: &Compilation, order: &Order, artifacts: &Artifacts) -> Vec<Step> {
+    let mut steps = Vec::new();
+    if artifacts.files.contains_key(FLOW_CONTROL) {
+        let apply = Command::apply(FLOW_CONTROL);
+        steps.push(Step::new("Configure API Priority and Fairness", vec![apply]));
+    }
+    if c.design.cluster.gitops.controlled() {
+        steps.extend(bootstrap_steps(c, order));
+        return steps;
+    }
+
+    steps.extend(render(c, order, order.infrastructure_steps()));
+    add_workload_steps(c, order, artifacts, &mut steps);
+
+    let ready = "sh ready.sh --only \"$([ -n \"$workloads\" ] || echo infrastructure)\"";
+    let step = Step::new("Wait for volumes, services and gateways", vec![shell(ready)]);
+    steps.push(Step { condition: Some("wait"), ..step });
+    steps
+}
+
+fn shell(text: impl Into<String>) -> Command {
+    Command::Shell(text.into())
+}
+
+fn programs(c: &Compilation, order: &Order) -> Vec<&'static str> {
+    let mut programs = vec!["kubectl", "awk"];
+    if order.releases.iter().any(|release| !release.chart.is_folder()) {
+        programs.push("helm");
+    }
+    // kubectl fetches a remote kustomization with Git.
+    if order.releases.iter().any(|release| release.chart.is_folder()) {
+        programs.push("git");
+    }
+    if !c.design.routes().is_empty() {
+        programs.push("curl");
+    }
+    programs
 }
 
 /// Installs the pod network once, because the GitOps controller that manages it needs it to run.
@@ -87,24 +158,31 @@ fn bootstrap_steps(c: &Compilation, order: &Order) -> Vec<Step> {
     let mut steps = render(c, order, order.first_steps());
     for release in c.addons.releases.iter().filter(|release| release.wave == Wave::PodNetwork) {
         let chart @ Chart { name, namespace, .. } = &release.chart;
-        let command = if chart.is_folder() || chart.is_definitions() {
-            install_command(release)
+        let commands = if chart.is_folder() || chart.is_definitions() {
+            vec![Command::apply(name)]
         } else {
             // Only a first installation that has failed is repeated.
-            format!(
+            let install = format!(
                 "release=$(helm list --deployed --failed --pending --no-headers \
                 --namespace {namespace} --filter '^{name}$')\n  \
                 managed=$(echo \"$release\" | awk '$3 > 1 || /deployed/')\n  \
                 [ -n \"$managed\" ] || helm upgrade --install {name} \
-                {} --namespace {namespace} --values - --wait --timeout 20m <<'# end of \
+                {} --namespace {namespace} {} --values - --wait --timeout 20m <<'# end of \
                 values'\n{}\n# end of values",
                 chart.helm_arguments(),
+                mark_option(c),
                 yaml::text(&release.values).trim_end()
-            )
+            );
+            vec![shell(install)]
         };
-        steps.push(Step::new(format!("Install {name}"), vec![command]));
+        steps.push(Step::new(format!("Install {name}"), commands));
     }
     steps
+}
+
+/// Helm stores this label with the release.
+pub(super) fn mark_option(c: &Compilation) -> String {
+    format!("--labels={}={}", owner::MARK, owner::name(&c.design))
 }
 
 /// The commands of each step.
@@ -112,24 +190,41 @@ pub(super) fn render(c: &Compilation, order: &Order, steps: Vec<order::Step>) ->
     let commands = |step| match step {
         order::Step::Apply(folder) => apply(c, order, folder),
         order::Step::LabelNodes => {
-            Step::new("Label and taint the nodes", strings(["../kubernetes/nodes/apply.sh"]))
+            Step::new("Label and taint the nodes", vec![shell("../kubernetes/nodes/apply.sh")])
         }
-        order::Step::Catalog => Step::new(
-            "Install the catalog operators",
-            strings([
-                "kubectl apply --server-side -k olm/subscriptions",
-                "kubectl wait --for=jsonpath='{.status.state}'=AtLatestKnown \
-                subscriptions.operators.coreos.com --all --all-namespaces --timeout=20m",
-                "kubectl apply --server-side -k olm/operands",
-            ]),
-        ),
-        order::Step::Install(release) => {
-            let before = super::command_before(release).map(|command| format!("kubectl {command}"));
-            let commands = before.into_iter().chain([install_command(release)]).collect();
-            Step::new(format!("Install {}", release.chart.name), commands)
-        }
+        order::Step::Catalog => catalog(order),
+        order::Step::Install(release) => install(c, release),
     };
     steps.into_iter().map(commands).collect()
+}
+
+fn catalog(order: &Order) -> Step {
+    let mut commands = Vec::new();
+    for directory in order.catalog_directories() {
+        commands.push(Command::apply(directory.path));
+    }
+
+    // The operands need the CRDs of the subscriptions.
+    let wait = shell(
+        "kubectl wait --for=jsonpath='{.status.state}'=AtLatestKnown \
+        subscriptions.operators.coreos.com --all --all-namespaces --timeout=20m",
+    );
+    commands.insert(commands.len().min(1), wait);
+    Step::new("Install the catalog operators", commands)
+}
+
+fn install(c: &Compilation, release: &Release) -> Step {
+    let chart @ Chart { name, namespace, .. } = &release.chart;
+    let before = super::command_before(release).map(|command| shell(format!("kubectl {command}")));
+
+    let mut commands = Vec::from_iter(before);
+    if chart.is_folder() || chart.is_definitions() {
+        commands.push(Command::apply(name));
+    } else {
+        commands.push(Command::CheckRelease { namespace: namespace.clone(), name: name.clone() });
+        commands.push(shell(helm_commands(release, &mark_option(c))));
+    }
+    Step::new(format!("Install {name}"), commands)
 }
 
 /// Adds the GPU test and the workloads.
@@ -140,18 +235,15 @@ fn add_workload_steps(
     steps: &mut Vec<Step>,
 ) {
     if artifacts.files.contains_key(acceptance::SMOKE_TEST) {
-        let step =
-            Step::new("Test one GPU of each pool", strings(["sh ../acceptance/run.sh smoke"]));
+        let test = shell("sh ../acceptance/run.sh smoke");
+        let step = Step::new("Test one GPU of each pool", vec![test]);
         steps.push(Step { condition: Some("gpu_test"), ..step });
     }
+
     if order.has(Folder::Workloads) {
         let mut step = apply(c, order, Folder::Workloads);
-        if !job_kinds(c).is_empty() {
-            step.commands.pop();
-            step.commands.push("retry apply_new_jobs ../kubernetes/workloads".into());
-        }
         if artifacts.files.contains_key(super::replicas::PATH) {
-            step.commands.insert(step.commands.len() - 1, "retry sh replicas.sh".into());
+            step.commands.insert(step.commands.len() - 1, shell("retry sh replicas.sh"));
         }
         steps.push(Step { condition: Some("workloads"), ..step });
     }
@@ -159,22 +251,25 @@ fn add_workload_steps(
 
 /// Waits for the dependencies of a directory in `kubernetes/` and then applies it.
 fn apply(c: &Compilation, order: &Order, folder: Folder) -> Step {
-    let note = if folder == Folder::Network {
-        "   # the first run reboots hosts to set up virtual functions and the RDMA mode"
-    } else {
-        ""
-    };
     let own = &order.folders[&folder];
-    let waits = own.before.iter().map(|wait| format!("kubectl {wait}"));
-    let options = own.apply_options;
-    let command = format!("kubectl apply {options} -k ../kubernetes/{folder}{note}");
-    let restart = own.after.map(|wait| {
-        format!(
-            "{wait}   # the GPU Operator restarts {} on GPU nodes",
-            c.design.cluster.distribution
-        )
-    });
-    Step::new(format!("Apply kubernetes/{folder}"), waits.chain([command]).chain(restart).collect())
+    let mut commands =
+        Vec::from_iter(own.before.iter().map(|wait| shell(format!("kubectl {wait}"))));
+
+    if folder == Folder::Network {
+        commands.push(shell(
+            "# The first run reboots hosts to set up virtual functions and the RDMA mode.",
+        ));
+    }
+    let options = if folder == Folder::Workloads { " --new-jobs" } else { own.apply_options };
+    commands.push(Command::Apply { unit: format!("kubernetes/{folder}"), options });
+
+    if let Some(wait) = own.after {
+        let distribution = c.design.cluster.distribution;
+        commands.push(shell(format!(
+            "{wait}   # the GPU Operator restarts {distribution} on GPU nodes"
+        )));
+    }
+    Step::new(format!("Apply kubernetes/{folder}"), commands)
 }
 
 /// The commands that find the option of Helm 4, and the option. Helm 3 has no conflicts.
@@ -184,39 +279,26 @@ const HELM_FORCE: (&str, &str) = (
     " ${force:+--force-conflicts}",
 );
 
-fn install_command(release: &Release) -> String {
+fn helm_commands(release: &Release, mark: &str) -> String {
     let chart @ Chart { name, namespace, .. } = &release.chart;
-    if chart.is_folder() {
-        let is_patched = patches(release).is_some();
-        let location = if is_patched { name.to_owned() } else { format!("\"{}\"", remote(chart)) };
-        format!("kubectl apply --server-side -k {location}")
-    } else if chart.is_definitions() {
-        format!(
-            "helm template {name} {} | kubectl apply --server-side -f -",
-            chart.helm_arguments()
-        )
-    } else {
-        let wait = if release.is_guest { "" } else { " --wait" };
-        let treatment = owners::of_release(name);
-        let (prepare, force) = if treatment.is_some() { HELM_FORCE } else { ("", "") };
-        let upgrade = format!(
-            "{}{prepare}helm upgrade --install {name} {} --namespace {namespace} \
-            --values {name}/values.yaml{wait} --timeout 20m{force}",
-            update_crds(release) + &add_subchart_crds(release),
-            chart.helm_arguments()
-        );
-        match treatment {
-            Some(owners::Treatment::Restore(secret)) => keeping_secret(&upgrade, secret, namespace),
-            _ if *name == crate::support::versions::PROMETHEUS.name => {
-                twice_at_first(&upgrade, release)
-            }
-            _ if *name == crate::support::versions::VOLCANO.name
-                && chart.local_path().is_none() =>
-            {
-                unless_current(&upgrade, chart)
-            }
-            _ => upgrade,
+    let wait = if release.is_guest { "" } else { " --wait" };
+    let treatment = owners::of_release(name);
+    let (prepare, force) = if treatment.is_some() { HELM_FORCE } else { ("", "") };
+    let upgrade = format!(
+        "{}{prepare}helm upgrade --install {name} {} --namespace {namespace} \
+            --values {name}/values.yaml {mark}{wait} --timeout 20m{force}",
+        update_crds(release) + &add_subchart_crds(release),
+        chart.helm_arguments()
+    );
+    match treatment {
+        Some(owners::Treatment::Restore(secret)) => keeping_secret(&upgrade, secret, namespace),
+        _ if *name == crate::support::versions::PROMETHEUS.name => {
+            twice_at_first(&upgrade, release)
         }
+        _ if *name == crate::support::versions::VOLCANO.name && chart.local_path().is_none() => {
+            unless_current(&upgrade, chart)
+        }
+        _ => upgrade,
     }
 }
 
@@ -302,24 +384,4 @@ fn update_crds(release: &Release) -> String {
   rm -r "$pulled"
   "#
     )
-}
-
-/// The kinds of the workloads that run once.
-fn job_kinds(c: &Compilation) -> Vec<&str> {
-    let controllers = c.nodes.pods.iter().flatten().map(|shape| shape.controller);
-    let objects = c.manifests.iter().flat_map(|manifest| &manifest.objects);
-    let all = controllers
-        .map(|own| [own.api_version(), own.kind()])
-        .chain(objects.map(|own| [&*own.api_version, &*own.kind]));
-
-    let mut kinds = Vec::new();
-    for [api_version, kind] in all {
-        // The names become part of a script.
-        if is_job(api_version, kind) && kind.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
-            kinds.push(kind);
-        }
-    }
-    kinds.sort_unstable();
-    kinds.dedup();
-    kinds
 }

@@ -56,6 +56,13 @@ pub(crate) fn workload_unit(workload: &str) -> String {
     shortened(&format!("workload-{workload}"), 55)
 }
 
+/// The start of the name of each Flux Kustomization, from `defaults 7` on.
+pub(crate) const PREFIX: &str = "aic-";
+
+pub(crate) fn prefixed(unit: &str) -> String {
+    shortened(&format!("{PREFIX}{unit}"), 63)
+}
+
 impl<'a> Graph<'a> {
     pub fn new(c: &'a Compilation, order: &Order<'a>, artifacts: &Artifacts) -> Self {
         let mut graph = Self { units: Vec::new(), folders: BTreeMap::new(), releases: Vec::new() };

@@ -88,6 +88,9 @@ fn sriov_values(c: &Context) -> Value {
             "configDaemonNodeSelector": { "network.nvidia.com/operator.mofed.wait": "false" }
         },
     });
+    for (key, value) in crate::plan::nodes::sriov_daemon_selector(c.design) {
+        values["sriovOperatorConfig"]["configDaemonNodeSelector"][key] = value.into();
+    }
     if let Some(directories) = CniDirectories::of(c.design) {
         values["operator"]["cniBinPath"] = json!(directories.binaries);
     }

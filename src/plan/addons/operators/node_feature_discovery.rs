@@ -9,8 +9,9 @@ use crate::plan::objects::object::{Document, ObjectBuilder};
 use crate::plan::objects::yaml;
 
 use super::{Catalogued, Existing, Operator, Wave, all_tolerations};
-use crate::language::design::GpuVendor;
+use crate::language::design::{Defaults, GpuVendor};
 use crate::plan::addons::Context;
+use crate::plan::objects::kinds::pool_affinity;
 use crate::support::versions::{self, packages};
 
 /// The Node Feature Discovery release.
@@ -76,12 +77,20 @@ fn sources(c: &Context) -> Value {
 }
 
 fn values(c: &Context) -> Value {
-    json!({
+    let mut values = json!({
         "master": { "config": { "extraLabelNs": ["nvidia.com"] } },
         "worker": {
             "config": { "sources": sources(c) },
             "tolerations": all_tolerations(c),
         },
         "prometheus": { "enable": false },
-    })
+    });
+
+    // The GPU Operator installs its driver and its toolkit on every node that gets these labels.
+    let design = c.design;
+    if design.cluster.has(Existing::Kubernetes) && design.lock.has(Defaults::AGENTS_IN_POOLS) {
+        let affinity = pool_affinity(design, design.pools.iter());
+        values["worker"]["affinity"] = json!({ "nodeAffinity": affinity });
+    }
+    values
 }

@@ -29,16 +29,20 @@ pub const OPERATOR: Operator = Operator {
 fn operands(c: &Context, builder: &ObjectBuilder) -> Vec<Document> {
     // Source: Network Operator 26.4, "NIC Firmware Configuration".
     let leaves_firmware = sriov_leaves_firmware(c.design);
-    let after_firmware = string_map([
-        ("network.nvidia.com/operator.mofed.wait", "false"),
-        ("network.nvidia.com/operator.nic-configuration.wait", "false"),
-    ]);
+    let mut selector = crate::plan::nodes::sriov_daemon_selector(c.design);
+    if leaves_firmware {
+        selector.extend(string_map([
+            ("network.nvidia.com/operator.mofed.wait", "false"),
+            ("network.nvidia.com/operator.nic-configuration.wait", "false"),
+        ]));
+    }
+
     let spec = SriovOperatorConfigSpec {
         enable_injector: true,
         enable_operator_webhook: true,
         log_level: 2,
         disable_plugins: leaves_firmware.then(|| vec!["mellanox"]),
-        config_daemon_node_selector: leaves_firmware.then_some(after_firmware),
+        config_daemon_node_selector: (!selector.is_empty()).then_some(selector),
     };
     let config = builder.namespaced(
         &c.design.cluster.at,

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: volume.checkpoints
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   accessModes:
   - ReadWriteMany
@@ -24,6 +25,7 @@ metadata:
     aic.local/source: pool.training
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   selector:
     matchLabels:

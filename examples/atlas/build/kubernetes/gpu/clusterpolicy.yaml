@@ -8,6 +8,7 @@ metadata:
     aic.local/source: pool.inference.gpu
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   operator:
     # The operator manages this RuntimeClass. The RuntimeClasses for pools are in runtime/.

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: pool.inference.gpu.sharing
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 data:
   default: |
     version: v1

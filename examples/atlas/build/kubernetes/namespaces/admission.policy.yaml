@@ -6,6 +6,7 @@ metadata:
     aic.local/source: cluster.atlas.security
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   failurePolicy: Fail
   # Updates by controllers, status updates and removals of finalizers are never refused.
@@ -344,6 +345,7 @@ metadata:
     aic.local/source: cluster.atlas.security
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   policyName: aic-tenants
   validationActions:

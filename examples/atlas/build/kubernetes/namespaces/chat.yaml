@@ -9,3 +9,4 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     pod-security.kubernetes.io/enforce: baseline
+    aic.local/design: atlas

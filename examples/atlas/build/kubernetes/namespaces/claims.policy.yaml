@@ -7,6 +7,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Twice the declared PVCs, so that a job cannot claim storage through its templates.
   hard:
@@ -22,6 +23,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Twice the declared PVCs, so that a job cannot claim storage through its templates.
   hard:

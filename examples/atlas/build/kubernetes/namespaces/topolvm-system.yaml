@@ -13,3 +13,4 @@ metadata:
     pod-security.kubernetes.io/audit: privileged
     # Lets the TopoLVM pods start before the TopoLVM webhook is running.
     topolvm.io/webhook: ignore
+    aic.local/design: atlas

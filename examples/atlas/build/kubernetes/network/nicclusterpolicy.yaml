@@ -8,6 +8,7 @@ metadata:
     aic.local/source: pool.training.rdma
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   nodeAffinity:
     requiredDuringSchedulingIgnoredDuringExecution:

@@ -8,6 +8,7 @@ metadata:
     k8s.v1.cni.cncf.io/resourceName: nvidia.com/rail0
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # rdmaIsolation moves the RDMA device into the pod together with its interface.
   config: |
@@ -38,6 +39,7 @@ metadata:
     k8s.v1.cni.cncf.io/resourceName: nvidia.com/rail1
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # rdmaIsolation moves the RDMA device into the pod together with its interface.
   config: |
@@ -68,6 +70,7 @@ metadata:
     k8s.v1.cni.cncf.io/resourceName: nvidia.com/rail2
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # rdmaIsolation moves the RDMA device into the pod together with its interface.
   config: |
@@ -98,6 +101,7 @@ metadata:
     k8s.v1.cni.cncf.io/resourceName: nvidia.com/rail3
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # rdmaIsolation moves the RDMA device into the pod together with its interface.
   config: |
@@ -128,6 +132,7 @@ metadata:
     k8s.v1.cni.cncf.io/resourceName: nvidia.com/rail4
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # rdmaIsolation moves the RDMA device into the pod together with its interface.
   config: |
@@ -158,6 +163,7 @@ metadata:
     k8s.v1.cni.cncf.io/resourceName: nvidia.com/rail5
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # rdmaIsolation moves the RDMA device into the pod together with its interface.
   config: |
@@ -188,6 +194,7 @@ metadata:
     k8s.v1.cni.cncf.io/resourceName: nvidia.com/rail6
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # rdmaIsolation moves the RDMA device into the pod together with its interface.
   config: |
@@ -218,6 +225,7 @@ metadata:
     k8s.v1.cni.cncf.io/resourceName: nvidia.com/rail7
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # rdmaIsolation moves the RDMA device into the pod together with its interface.
   config: |

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: pool.training.rdma
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Pods request nvidia.com/rail0. Separate resources give each pod exactly one port per rail.
   resourceName: rail0
@@ -33,6 +34,7 @@ metadata:
     aic.local/source: pool.training.rdma
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Pods request nvidia.com/rail1. Separate resources give each pod exactly one port per rail.
   resourceName: rail1
@@ -59,6 +61,7 @@ metadata:
     aic.local/source: pool.training.rdma
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Pods request nvidia.com/rail2. Separate resources give each pod exactly one port per rail.
   resourceName: rail2
@@ -85,6 +88,7 @@ metadata:
     aic.local/source: pool.training.rdma
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Pods request nvidia.com/rail3. Separate resources give each pod exactly one port per rail.
   resourceName: rail3
@@ -111,6 +115,7 @@ metadata:
     aic.local/source: pool.training.rdma
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Pods request nvidia.com/rail4. Separate resources give each pod exactly one port per rail.
   resourceName: rail4
@@ -137,6 +142,7 @@ metadata:
     aic.local/source: pool.training.rdma
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Pods request nvidia.com/rail5. Separate resources give each pod exactly one port per rail.
   resourceName: rail5
@@ -163,6 +169,7 @@ metadata:
     aic.local/source: pool.training.rdma
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Pods request nvidia.com/rail6. Separate resources give each pod exactly one port per rail.
   resourceName: rail6
@@ -189,6 +196,7 @@ metadata:
     aic.local/source: pool.training.rdma
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Pods request nvidia.com/rail7. Separate resources give each pod exactly one port per rail.
   resourceName: rail7

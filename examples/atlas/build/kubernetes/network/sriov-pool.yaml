@@ -7,6 +7,7 @@ metadata:
     aic.local/source: pool.training.rdma
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   nodeSelector:
     matchLabels:

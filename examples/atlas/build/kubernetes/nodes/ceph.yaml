@@ -8,6 +8,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-0
     topology.rook.io/rack: infra-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -19,6 +20,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-0
     topology.rook.io/rack: infra-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -30,6 +32,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-0
     topology.rook.io/rack: infra-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -41,6 +44,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-1
     topology.rook.io/rack: infra-1
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -52,6 +56,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-1
     topology.rook.io/rack: infra-1
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -63,6 +68,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-1
     topology.rook.io/rack: infra-1
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -74,6 +80,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-2
     topology.rook.io/rack: infra-2
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -85,6 +92,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-2
     topology.rook.io/rack: infra-2
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -96,6 +104,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-2
     topology.rook.io/rack: infra-2
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -107,6 +116,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-3
     topology.rook.io/rack: infra-3
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -118,6 +128,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-3
     topology.rook.io/rack: infra-3
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -129,3 +140,4 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: ceph
     topology.aic.local/rack: infra-3
     topology.rook.io/rack: infra-3
+    aic.local/design: atlas

@@ -6,6 +6,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: inference
     nvidia.com/device-plugin.config: inference
     topology.aic.local/rack: infra-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -15,6 +16,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: inference
     nvidia.com/device-plugin.config: inference
     topology.aic.local/rack: infra-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -24,6 +26,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: inference
     nvidia.com/device-plugin.config: inference
     topology.aic.local/rack: infra-1
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -33,6 +36,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: inference
     nvidia.com/device-plugin.config: inference
     topology.aic.local/rack: infra-1
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -42,6 +46,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: inference
     nvidia.com/device-plugin.config: inference
     topology.aic.local/rack: infra-2
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -51,6 +56,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: inference
     nvidia.com/device-plugin.config: inference
     topology.aic.local/rack: infra-2
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -60,6 +66,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: inference
     nvidia.com/device-plugin.config: inference
     topology.aic.local/rack: infra-3
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -69,3 +76,4 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: inference
     nvidia.com/device-plugin.config: inference
     topology.aic.local/rack: infra-3
+    aic.local/design: atlas

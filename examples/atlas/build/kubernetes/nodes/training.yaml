@@ -6,6 +6,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-0
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -15,6 +16,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-0
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -24,6 +26,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-0
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -33,6 +36,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-0
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -42,6 +46,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-1
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -51,6 +56,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-1
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -60,6 +66,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-1
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -69,6 +76,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-1
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -78,6 +86,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-2
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -87,6 +96,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-2
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -96,6 +106,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-2
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -105,6 +116,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-2
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -114,6 +126,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-3
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -123,6 +136,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-3
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -132,6 +146,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-3
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -141,6 +156,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-3
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -150,6 +166,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-4
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -159,6 +176,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-4
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -168,6 +186,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-4
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -177,6 +196,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-4
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -186,6 +206,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-5
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -195,6 +216,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-5
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -204,6 +226,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-5
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -213,6 +236,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-5
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -222,6 +246,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-6
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -231,6 +256,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-6
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -240,6 +266,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-6
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -249,6 +276,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-6
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -258,6 +286,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-7
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -267,6 +296,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-7
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -276,6 +306,7 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-7
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas
 ---
 apiVersion: v1
 kind: Node
@@ -285,3 +316,4 @@ metadata:
     aic.local.node-restriction.kubernetes.io/pool: training
     topology.aic.local/rack: train-7
     topology.aic.local/unit: compute-0
+    aic.local/design: atlas

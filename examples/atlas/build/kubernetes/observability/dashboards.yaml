@@ -8,6 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: atlas
 data:
   gpus.json: |
     {
@@ -210,6 +211,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: atlas
 data:
   fabric.json: |
     {
@@ -369,6 +371,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: atlas
 data:
   storage.json: |
     {
@@ -557,6 +560,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: atlas
 data:
   queues.json: |
     {
@@ -701,6 +705,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: atlas
 data:
   control-plane.json: |
     {

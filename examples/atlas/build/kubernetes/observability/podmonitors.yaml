@@ -8,6 +8,7 @@ metadata:
     aic.local/source: cluster.atlas.observability
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   namespaceSelector:
     matchNames:
@@ -28,6 +29,7 @@ metadata:
     aic.local/source: cluster.atlas.observability
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   namespaceSelector:
     matchNames:

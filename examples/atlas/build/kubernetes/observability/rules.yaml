@@ -7,6 +7,7 @@ metadata:
     aic.local/source: cluster.atlas.observability
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   groups:
   - name: inference

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: workload.chat
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   podSelector: {}
   policyTypes:
@@ -22,6 +23,7 @@ metadata:
     aic.local/source: workload.chat
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   egress:
   - ports:
@@ -49,6 +51,7 @@ metadata:
     aic.local/source: workload.chat
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   endpointSelector: {}
   # With Cilium, an ipBlock does not match cluster nodes, so this rule uses the kube-apiserver entity.
@@ -69,6 +72,7 @@ metadata:
     aic.local/source: workload.chat
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Allows egress to external addresses, such as package, model and Git servers or object stores.
   # Excludes link-local addresses, on which cloud providers serve node credentials.
@@ -105,6 +109,7 @@ metadata:
     aic.local/source: workload.chat
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   egress:
   - to:
@@ -125,6 +130,7 @@ metadata:
     aic.local/source: workload.chat.port.http
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   ingress:
   - from:

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   podSelector: {}
   policyTypes:
@@ -22,6 +23,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   egress:
   - ports:
@@ -49,6 +51,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   endpointSelector: {}
   # With Cilium, an ipBlock does not match cluster nodes, so this rule uses the kube-apiserver entity.
@@ -69,6 +72,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Allows egress to external addresses, such as package, model and Git servers or object stores.
   # Excludes link-local addresses, on which cloud providers serve node credentials.
@@ -105,6 +109,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 # The pods of a job connect to each other for rendezvous and NCCL bootstrap.
 # A NetworkPolicy cannot select "pods of the same job", so this policy covers the namespace.
 spec:
@@ -128,6 +133,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Only Kueue limits GPUs, because a limit here would also count waiting pods.
   # Storage limits match the declared PVCs.
@@ -143,6 +149,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # A job with one of these classes could preempt every other pod.
   hard:
@@ -164,6 +171,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 # Users cannot create pods directly. They must submit jobs through the queue.
 rules:
 - apiGroups:
@@ -246,6 +254,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 # Admins can also suspend and resume jobs, delete pods and manage Secrets.
 rules:
 - apiGroups:
@@ -360,6 +369,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 roleRef:
   name: production-user
   apiGroup: rbac.authorization.k8s.io
@@ -379,6 +389,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 roleRef:
   name: production-admin
   apiGroup: rbac.authorization.k8s.io

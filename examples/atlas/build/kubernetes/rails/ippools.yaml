@@ -7,6 +7,7 @@ metadata:
     aic.local/source: network.rail[0]
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   subnet: 172.16.0.0/24
   # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
@@ -28,6 +29,7 @@ metadata:
     aic.local/source: network.rail[1]
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   subnet: 172.16.1.0/24
   # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
@@ -49,6 +51,7 @@ metadata:
     aic.local/source: network.rail[2]
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   subnet: 172.16.2.0/24
   # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
@@ -70,6 +73,7 @@ metadata:
     aic.local/source: network.rail[3]
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   subnet: 172.16.3.0/24
   # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
@@ -91,6 +95,7 @@ metadata:
     aic.local/source: network.rail[4]
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   subnet: 172.16.4.0/24
   # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
@@ -112,6 +117,7 @@ metadata:
     aic.local/source: network.rail[5]
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   subnet: 172.16.5.0/24
   # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
@@ -133,6 +139,7 @@ metadata:
     aic.local/source: network.rail[6]
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   subnet: 172.16.6.0/24
   # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.
@@ -154,6 +161,7 @@ metadata:
     aic.local/source: network.rail[7]
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   subnet: 172.16.7.0/24
   # The subnet has blocks for 254 hosts. Stop all attached pods before this size changes.

@@ -6,6 +6,7 @@ metadata:
     aic.local/source: pool.inference.gpu
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 handler: nvidia
 # Pods that use this RuntimeClass run only in this pool. They do not need to set a node selector or tolerations.
 scheduling:
@@ -25,6 +26,7 @@ metadata:
     aic.local/source: pool.training.gpu
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 handler: nvidia
 # Pods that use this RuntimeClass run only in this pool. They do not need to set a node selector or tolerations.
 scheduling:

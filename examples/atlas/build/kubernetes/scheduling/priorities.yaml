@@ -7,6 +7,7 @@ metadata:
     aic.local/source: workload.llama
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 value: 0
 description: Priority 0.
 ---
@@ -19,6 +20,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 value: 0
 description: Priority 0.
 ---
@@ -30,6 +32,7 @@ metadata:
     aic.local/source: cluster.atlas
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 description: Pods that name no class.
 globalDefault: true
 # kube-scheduler would preempt individual pods of a gang. Kueue preempts whole workloads instead.
@@ -44,6 +47,7 @@ metadata:
     aic.local/source: cluster.atlas
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 description: Pods of training workloads.
 globalDefault: false
 # kube-scheduler would preempt individual pods of a gang. Kueue preempts whole workloads instead.
@@ -58,6 +62,7 @@ metadata:
     aic.local/source: cluster.atlas
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 description: Pods of service workloads.
 globalDefault: false
 # kube-scheduler would preempt individual pods of a gang. Kueue preempts whole workloads instead.

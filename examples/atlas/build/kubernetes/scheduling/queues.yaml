@@ -6,6 +6,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec: {}
 ---
 apiVersion: kueue.x-k8s.io/v1beta2
@@ -16,6 +17,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   cohortName: gpu
   namespaceSelector:
@@ -106,6 +108,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   cohortName: gpu
   namespaceSelector:
@@ -197,6 +200,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   clusterQueue: research
 ---
@@ -209,6 +213,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   clusterQueue: production
 ---
@@ -222,6 +227,7 @@ metadata:
     aic.local/source: queue.production
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   clusterQueue: production
 ---
@@ -235,5 +241,6 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   clusterQueue: research

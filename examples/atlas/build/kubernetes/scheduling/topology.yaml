@@ -6,6 +6,7 @@ metadata:
     aic.local/source: pool.training
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   # Ordered from the widest level to the narrowest. This field is immutable, so a change requires a new Topology and ResourceFlavor.
   levels:
@@ -21,6 +22,7 @@ metadata:
     aic.local/source: pool.training
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   topologyName: training
   nodeLabels:

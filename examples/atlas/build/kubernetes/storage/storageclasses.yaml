@@ -6,6 +6,7 @@ metadata:
     aic.local/source: storage.ceph.filesystem.shared
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 allowVolumeExpansion: true
 parameters:
   clusterID: rook-ceph
@@ -30,6 +31,7 @@ metadata:
     aic.local/source: storage.ceph.object.buckets
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 parameters:
   objectStoreName: buckets
   objectStoreNamespace: rook-ceph
@@ -46,6 +48,7 @@ metadata:
     aic.local/source: storage.scratch
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 allowVolumeExpansion: true
 parameters:
   csi.storage.k8s.io/fstype: xfs

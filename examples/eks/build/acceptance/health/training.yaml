@@ -7,6 +7,7 @@ metadata:
     aic.local/source: pool.training
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   selector:
     matchLabels:

@@ -8,6 +8,7 @@ metadata:
     aic.local/source: pool.training.gpu
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   operator:
     # The operator manages this RuntimeClass. The RuntimeClasses for pools are in runtime/.

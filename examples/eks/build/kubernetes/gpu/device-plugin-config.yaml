@@ -7,6 +7,7 @@ metadata:
     aic.local/source: pool.training.gpu
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 data:
   default: |
     version: v1

@@ -6,6 +6,7 @@ metadata:
     aic.local/source: cluster.train.security
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   failurePolicy: Fail
   # Updates by controllers, status updates and removals of finalizers are never refused.
@@ -338,6 +339,7 @@ metadata:
     aic.local/source: cluster.train.security
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   policyName: aic-tenants
   validationActions:

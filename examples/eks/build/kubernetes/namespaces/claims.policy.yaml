@@ -7,6 +7,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   # Twice the declared PVCs, so that a job cannot claim storage through its templates.
   hard:

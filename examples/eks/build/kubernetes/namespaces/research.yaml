@@ -15,3 +15,4 @@ metadata:
     aic.local/admission: aic-tenants
     aic.local/user-secrets: "true"
     aic.local/queued: "true"
+    aic.local/design: train

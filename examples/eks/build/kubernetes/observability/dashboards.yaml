@@ -8,6 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: train
 data:
   gpus.json: |
     {
@@ -210,6 +211,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: train
 data:
   storage.json: |
     {
@@ -267,6 +269,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: train
 data:
   queues.json: |
     {
@@ -411,6 +414,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: train
 data:
   control-plane.json: |
     {

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: cluster.train.observability
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   groups:
   - name: training

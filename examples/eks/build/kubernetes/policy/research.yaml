@@ -7,6 +7,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   podSelector: {}
   policyTypes:
@@ -22,6 +23,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   egress:
   - ports:
@@ -42,6 +44,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   # Allows the managed API servers: the network and Service ranges, on the API port only.
   egress:
@@ -66,6 +69,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   # Allows egress to external addresses, such as package, model and Git servers or object stores.
   # Excludes link-local addresses, on which cloud providers serve node credentials.
@@ -91,6 +95,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   egress:
   - ports:
@@ -112,6 +117,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 # The pods of a job connect to each other for rendezvous and NCCL bootstrap.
 # A NetworkPolicy cannot select "pods of the same job", so this policy covers the namespace.
 spec:
@@ -135,6 +141,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   # Only Kueue limits GPUs, because a limit here would also count waiting pods.
   hard: {}
@@ -148,6 +155,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   # A job with one of these classes could preempt every other pod.
   hard:
@@ -169,6 +177,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 # Users cannot create pods directly. They must submit jobs through the queue.
 rules:
 - apiGroups:
@@ -251,6 +260,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 # Admins can also suspend and resume jobs, delete pods and manage Secrets.
 rules:
 - apiGroups:
@@ -365,6 +375,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 roleRef:
   name: research-user
   apiGroup: rbac.authorization.k8s.io
@@ -384,6 +395,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 roleRef:
   name: research-admin
   apiGroup: rbac.authorization.k8s.io

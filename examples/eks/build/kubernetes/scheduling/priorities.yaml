@@ -6,6 +6,7 @@ metadata:
     aic.local/source: workload.llama
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 value: 0
 description: Priority 0.
 ---
@@ -18,6 +19,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 value: 0
 description: Priority 0.
 ---
@@ -29,6 +31,7 @@ metadata:
     aic.local/source: cluster.train
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 description: Pods that name no class.
 globalDefault: true
 # kube-scheduler would preempt individual pods of a gang. Kueue preempts whole workloads instead.
@@ -43,6 +46,7 @@ metadata:
     aic.local/source: cluster.train
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 description: Pods of training workloads.
 globalDefault: false
 # kube-scheduler would preempt individual pods of a gang. Kueue preempts whole workloads instead.

@@ -6,6 +6,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   namespaceSelector:
     matchLabels:
@@ -49,6 +50,7 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   clusterQueue: research
 ---
@@ -62,5 +64,6 @@ metadata:
     aic.local/source: queue.research
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   clusterQueue: research

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: pool.training
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   # Ordered from the widest level to the narrowest. This field is immutable, so a change requires a new Topology and ResourceFlavor.
   levels:
@@ -22,6 +23,7 @@ metadata:
     aic.local/source: pool.training
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 spec:
   topologyName: training
   nodeLabels:

@@ -81,6 +81,7 @@
         chdir: "{{ playbook_dir }}"
         cmd: |
           set -eu
+          export AIC_ADOPT={{ aic_adopt | join(' ') | quote }} AIC_SKIP_CHECKS={{ aic_skip_checks | join(' ') | quote }}
           sh ../install/install.sh --yes --no-wait {{ '--gpu-test' if aic_is_new | bool else '' }}
           kubectl -n kube-system apply --server-side -f - <<END
           $(kubectl -n kube-system create configmap aic-install --from-literal=digest={{ aic_digest }} --dry-run=client -o json)

@@ -6,6 +6,7 @@ metadata:
     aic.local/source: gateway.office.addresses
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   blocks:
   - start: "10.10.0.9"
@@ -23,6 +24,7 @@ metadata:
     aic.local/source: gateway.office
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   loadBalancerIPs: true
   interfaces:
@@ -44,6 +46,7 @@ metadata:
     aic.local/source: gateway.office
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   deployment:
     spec:
@@ -87,6 +90,7 @@ metadata:
     aic.local/source: gateway.office
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   gatewayClassName: agentgateway
   infrastructure:
@@ -129,6 +133,7 @@ metadata:
     aic.local/source: gateway.office
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   parentRefs:
   - name: office

@@ -8,6 +8,7 @@ metadata:
     aic.local/source: pool.gpus.gpu
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   operator:
     # The operator manages this RuntimeClass. The RuntimeClasses for pools are in runtime/.

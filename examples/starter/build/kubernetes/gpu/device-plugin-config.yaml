@@ -7,6 +7,7 @@ metadata:
     aic.local/source: pool.gpus.gpu
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 data:
   default: |
     version: v1

@@ -11,3 +11,4 @@ metadata:
     pod-security.kubernetes.io/enforce: baseline
     aic.local/user-secrets: "true"
     aic.local/queued: "true"
+    aic.local/design: starter

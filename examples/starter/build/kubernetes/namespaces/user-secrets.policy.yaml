@@ -6,6 +6,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   failurePolicy: Fail
   matchConditions:
@@ -41,6 +42,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   policyName: aic-user-secrets
   validationActions:

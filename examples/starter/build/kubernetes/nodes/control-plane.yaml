@@ -5,3 +5,4 @@ metadata:
   labels:
     aic.local.node-restriction.kubernetes.io/pool: control-plane
     topology.aic.local/rack: shelf
+    aic.local/design: starter

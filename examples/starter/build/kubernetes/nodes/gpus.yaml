@@ -5,6 +5,7 @@ metadata:
   labels:
     aic.local.node-restriction.kubernetes.io/pool: gpus
     topology.aic.local/rack: shelf
+    aic.local/design: starter
 ---
 apiVersion: v1
 kind: Node
@@ -13,3 +14,4 @@ metadata:
   labels:
     aic.local.node-restriction.kubernetes.io/pool: gpus
     topology.aic.local/rack: shelf
+    aic.local/design: starter

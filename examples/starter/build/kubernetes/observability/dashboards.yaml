@@ -8,6 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: starter
 data:
   gpus.json: |
     {
@@ -210,6 +211,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: starter
 data:
   storage.json: |
     {
@@ -267,6 +269,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: starter
 data:
   queues.json: |
     {
@@ -411,6 +414,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     grafana_dashboard: "1"
+    aic.local/design: starter
 data:
   control-plane.json: |
     {

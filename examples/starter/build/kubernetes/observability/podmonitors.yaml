@@ -8,6 +8,7 @@ metadata:
     aic.local/source: cluster.starter.observability
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   namespaceSelector:
     matchNames:

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: cluster.starter.observability
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   groups:
   - name: gpus

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   podSelector: {}
   policyTypes:
@@ -22,6 +23,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   egress:
   - ports:
@@ -49,6 +51,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   endpointSelector: {}
   # With Cilium, an ipBlock does not match cluster nodes, so this rule uses the kube-apiserver entity.
@@ -69,6 +72,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   # Allows egress to external addresses, such as package, model and Git servers or object stores.
   # Excludes link-local addresses, on which cloud providers serve node credentials.
@@ -96,6 +100,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 # The pods of a job connect to each other for rendezvous and NCCL bootstrap.
 # A NetworkPolicy cannot select "pods of the same job", so this policy covers the namespace.
 spec:
@@ -119,6 +124,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   # Only Kueue limits GPUs, because a limit here would also count waiting pods.
   hard: {}
@@ -132,6 +138,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   # A job with one of these classes could preempt every other pod.
   hard:
@@ -153,6 +160,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 # Users cannot create pods directly. They must submit jobs through the queue.
 rules:
 - apiGroups:
@@ -235,6 +243,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 # Admins can also suspend and resume jobs, delete pods and manage Secrets.
 rules:
 - apiGroups:
@@ -349,6 +358,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 roleRef:
   name: everyone-user
   apiGroup: rbac.authorization.k8s.io
@@ -368,6 +378,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 roleRef:
   name: everyone-admin
   apiGroup: rbac.authorization.k8s.io

@@ -8,6 +8,7 @@ metadata:
     aic.local/source: workload.notebook
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   podSelector: {}
   policyTypes:
@@ -24,6 +25,7 @@ metadata:
     aic.local/source: workload.notebook
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   egress:
   - ports:
@@ -52,6 +54,7 @@ metadata:
     aic.local/source: workload.notebook
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   endpointSelector: {}
   # With Cilium, an ipBlock does not match cluster nodes, so this rule uses the kube-apiserver entity.
@@ -73,6 +76,7 @@ metadata:
     aic.local/source: workload.notebook
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   # Allows egress to external addresses, such as package, model and Git servers or object stores.
   # Excludes link-local addresses, on which cloud providers serve node credentials.
@@ -101,6 +105,7 @@ metadata:
     aic.local/source: workload.notebook
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   egress:
   - to:
@@ -121,6 +126,7 @@ metadata:
     aic.local/source: workload.notebook.port.http
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   podSelector:
     matchLabels:
@@ -137,6 +143,7 @@ metadata:
     aic.local/source: workload.notebook.port.http
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   ingress:
   - from:

@@ -6,6 +6,7 @@ metadata:
     aic.local/source: pool.gpus.gpu
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 handler: nvidia
 # Pods that use this RuntimeClass run only in this pool. They do not need to set a node selector or tolerations.
 scheduling:

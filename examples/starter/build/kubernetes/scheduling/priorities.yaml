@@ -7,6 +7,7 @@ metadata:
     aic.local/source: workload.tune
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 value: 0
 description: Priority 0.
 ---
@@ -19,6 +20,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 value: 0
 description: Priority 0.
 ---
@@ -30,6 +32,7 @@ metadata:
     aic.local/source: cluster.starter
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 description: Pods that name no class.
 globalDefault: true
 # kube-scheduler would preempt individual pods of a gang. Kueue preempts whole workloads instead.
@@ -44,6 +47,7 @@ metadata:
     aic.local/source: cluster.starter
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 description: Pods of batch workloads.
 globalDefault: false
 # kube-scheduler would preempt individual pods of a gang. Kueue preempts whole workloads instead.
@@ -58,6 +62,7 @@ metadata:
     aic.local/source: cluster.starter
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 description: Pods of service workloads.
 globalDefault: false
 # kube-scheduler would preempt individual pods of a gang. Kueue preempts whole workloads instead.

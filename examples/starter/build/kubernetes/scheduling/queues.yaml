@@ -6,6 +6,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   namespaceSelector:
     matchLabels:
@@ -43,6 +44,7 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   clusterQueue: everyone
 ---
@@ -56,5 +58,6 @@ metadata:
     aic.local/source: queue.everyone
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   clusterQueue: everyone

@@ -7,6 +7,7 @@ metadata:
     storageclass.kubernetes.io/is-default-class: "true"
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 allowVolumeExpansion: false
 parameters:
   nodePath: /var/lib/node-disk

@@ -9,6 +9,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   accessModes:
   - ReadWriteOnce

@@ -2,18 +2,21 @@
 //!
 //! Source: fluxcd/kustomize-controller 1.9.4, internal/controller/kustomization_controller.go.
 
+use std::collections::BTreeSet;
+
 use serde_json::json;
 
 use super::super::contents::{Contents, Entry, annotation_patch, job_kinds, keep_finished_jobs};
 use super::super::in_repository;
 use super::super::order::{Directory, Order};
-use super::super::units::{Graph, Part, Unit};
-use super::{NAMESPACE, object};
+use super::super::units::{Graph, Part, Unit, prefixed};
+use super::{git_source, object};
 use crate::generate::Compilation;
-use crate::generate::lower::kinds::flux::{Kustomization, KustomizationSpec, Name, Reference};
+use crate::generate::lower::kinds::flux::{Kustomization, KustomizationSpec, Name};
 use crate::generate::lower::kinds::{InlinePatch, PatchSelector, non_empty};
 use crate::generate::lower::object::{Document, ObjectBuilder};
 use crate::generate::lower::protect;
+use crate::language::design::Defaults;
 use crate::plan::addons::operators::Wave;
 use crate::support::base::folder::Folder;
 
@@ -39,7 +42,57 @@ impl<'a> Writer<'a> {
         Self { c, contents, documents: Vec::new() }
     }
 
-    /// One Kustomization for each directory of the graph, and two for the releases.
+    /// One Kustomization for each directory that has objects, and up to two for the releases. A
+    /// Kustomization leaves the bundle together with its last object, so its deletion prunes.
+    pub fn prefixed_units(mut self, graph: &Graph, has_sources: bool) -> Vec<Document> {
+        for unit in &graph.units {
+            if let Some(directory) = unit.directory().filter(|_| !self.is_empty(unit)) {
+                let spec = self.pruning_spec(&directory.path, graph, &[unit]);
+                self.add_directory(directory, spec);
+            }
+        }
+
+        for name in [OPERATORS, OWN_CHARTS] {
+            let releases = graph.units.iter().filter(|unit| unit.release().is_some());
+            let members = Vec::from_iter(releases.filter(|unit| owner(unit) == name));
+
+            // The sources of all charts are with the operators.
+            if !members.is_empty() || name == OPERATORS && has_sources {
+                let spec = self.pruning_spec(&format!("install/flux/{name}"), graph, &members);
+                self.add(name, spec);
+            }
+        }
+        self.finish()
+    }
+
+    fn is_empty(&self, unit: &Unit) -> bool {
+        let in_kubernetes = unit.directory().filter(|directory| directory.folder.is_some());
+        in_kubernetes.is_some_and(|directory| self.contents.of(&directory.path).is_empty())
+    }
+
+    fn pruning_spec(&self, path: &str, graph: &Graph, members: &[&Unit]) -> KustomizationSpec {
+        // In place of an empty unit, the Kustomization waits for what that one needs.
+        let mut pending = Vec::from_iter(members.iter().flat_map(|unit| graph.needs(unit)));
+        let mut needs = BTreeSet::new();
+        while let Some(unit) = pending.pop() {
+            if self.is_empty(unit) {
+                pending.extend(graph.needs(unit));
+            } else if members.iter().all(|member| owner(member) != owner(unit)) {
+                needs.insert(owner(unit).to_owned());
+            }
+        }
+
+        let spec = self.spec(path, needs.into_iter().collect());
+        KustomizationSpec { deletion_policy: "MirrorPrune", ..spec }
+    }
+
+    /// A cluster's own Kustomizations often have names such as `namespaces`.
+    fn name(&self, unit: &str) -> String {
+        if self.c.design.lock.has(Defaults::PREFIXED_UNITS) { prefixed(unit) } else { unit.into() }
+    }
+
+    /// The layout of `defaults 5` and `defaults 6`: one Kustomization for each directory of the
+    /// graph, and two for the releases.
     pub fn units(mut self, graph: &Graph) -> Vec<Document> {
         for unit in &graph.units {
             let Some(directory) = unit.directory() else { continue };
@@ -98,20 +151,31 @@ impl<'a> Writer<'a> {
     }
 
     fn finish(mut self) -> Vec<Document> {
-        let reason = "`flux bootstrap` creates the GitRepository `flux-system`. The design's \
-            `bundle_path` sets the bundle's location in that repository.";
-        self.documents[0].reasons.push((String::new(), reason.into()));
+        let reason = match self.c.design.cluster.names.git_source {
+            Some(_) => {
+                "The design's `bundle_path` sets the bundle's location in the GitRepository."
+            }
+            None => {
+                "`flux bootstrap` creates the GitRepository `flux-system`. The design's \
+                `bundle_path` sets the bundle's location in that repository."
+            }
+        };
+        if let Some(first) = self.documents.first_mut() {
+            first.reasons.push((String::new(), reason.into()));
+        }
         self.documents
     }
 
     fn spec(&self, path: &str, needs: Vec<String>) -> KustomizationSpec {
         KustomizationSpec {
             path: format!("./{}", in_repository(self.c, path)),
-            source_ref: Reference { kind: "GitRepository", name: NAMESPACE.into() },
+            source_ref: git_source(&self.c.design),
             interval: "10m",
             retry_interval: "1m",
             timeout: "5m",
-            depends_on: non_empty(needs.into_iter().map(|name| Name { name }).collect()),
+            depends_on: non_empty(
+                needs.iter().map(|unit| Name { name: self.name(unit) }).collect(),
+            ),
             prune: true,
             deletion_policy: "Orphan",
             wait: false,
@@ -121,7 +185,7 @@ impl<'a> Writer<'a> {
 
     fn document(&self, name: &str, spec: KustomizationSpec) -> Document {
         let builder = ObjectBuilder { design: &self.c.design };
-        object(&builder, name, Kustomization { spec, ..Default::default() })
+        object(&builder, &self.name(name), Kustomization { spec, ..Default::default() })
     }
 
     fn add(&mut self, name: &str, spec: KustomizationSpec) {
@@ -142,7 +206,7 @@ impl<'a> Writer<'a> {
                 "Only create the missing TrainingRuntimes, without which a TrainJob is refused.",
             );
             self.documents.push(document);
-            spec.depends_on = Some(vec![Name { name }]);
+            spec.depends_on = Some(vec![Name { name: self.name(&name) }]);
         }
 
         spec.patches = non_empty(patches(&entries));

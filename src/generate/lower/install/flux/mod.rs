@@ -12,13 +12,23 @@ use super::units::{Graph, Unit};
 use super::{Order, has_units, listing};
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
+use crate::generate::lower::kinds::flux::Reference;
 use crate::generate::lower::kinds::{Kustomization, strings};
 use crate::generate::lower::object::{Document, ObjectBuilder};
+use crate::language::design::{Defaults, Design};
 use crate::plan::addons::operators::Wave;
 use kustomizations::Writer;
 use releases::Ordered;
 
+const SOURCES: &str = "install/flux/operators/sources.yaml";
+
 const NAMESPACE: &str = "flux-system";
+
+/// The GitRepository that has the bundle. `flux bootstrap` names it after its namespace.
+fn git_source(design: &Design) -> Reference {
+    let name = design.cluster.names.git_source.as_deref().unwrap_or(NAMESPACE);
+    Reference { kind: "GitRepository", name: name.into() }
+}
 
 /// Writes `install/flux/`.
 pub(super) fn lower(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
@@ -35,18 +45,23 @@ pub(super) fn lower(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
     artifacts.objects("install/flux/addons/releases.yaml", releases::operators(&builder, &own));
 
     let sources = releases::sources(&builder, &order.releases);
-    artifacts.objects("install/flux/operators/sources.yaml", sources);
+    artifacts.objects(SOURCES, sources);
     let operators = releases::operators(&builder, &built_in);
     artifacts.objects("install/flux/operators/releases.yaml", operators);
 
     let mut resources = strings(["sources.yaml", "releases.yaml"]);
     resources
         .retain(|file| artifacts.files.contains_key(&format!("install/flux/operators/{file}")));
-    let all = listing(c, &Kustomization { resources, ..Default::default() });
-    artifacts.objects("install/flux/operators/kustomization.yaml", vec![all]);
+    if !resources.is_empty() || !c.design.lock.has(Defaults::PREFIXED_UNITS) {
+        let all = listing(c, &Kustomization { resources, ..Default::default() });
+        artifacts.objects("install/flux/operators/kustomization.yaml", vec![all]);
+    }
 
     let writer = Writer::new(c, Contents::new(c, artifacts));
     let kustomizations = match &graph {
+        Some(graph) if c.design.lock.has(Defaults::PREFIXED_UNITS) => {
+            writer.prefixed_units(graph, artifacts.files.contains_key(SOURCES))
+        }
         Some(graph) => writer.units(graph),
         None => writer.chain(order, !own.is_empty()),
     };

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::super::{PATCH_COMMENT, annotate, explain, is_kept, patches};
-use super::{NAMESPACE, object};
+use super::object;
 use crate::generate::lower::kinds::flux::{
     ChartSpec, ChartTemplate, GitReference, GitRepository, GitRepositorySpec, HelmRelease,
     HelmReleaseSpec, HelmRepository, HelmRepositorySpec, Install, Kustomization, KustomizationSpec,
@@ -159,7 +159,7 @@ fn template(builder: &ObjectBuilder, chart: &Chart) -> ChartTemplate {
     let (name, source_ref, reconcile_strategy) = match chart.local_path() {
         Some(path) => (
             format!("./{base}/install/{path}"),
-            Reference { kind: "GitRepository", name: NAMESPACE.into() },
+            super::git_source(builder.design),
             Some("Revision"),
         ),
         None => {

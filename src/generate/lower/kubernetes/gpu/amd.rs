@@ -100,7 +100,7 @@ fn spec(input: &Input, (id, pool, gpu): &GpuPool) -> DeviceConfigSpec {
         device_plugin: device_plugin(&tolerations),
         metrics_exporter: metrics_exporter(cluster.observability, &tolerations),
         config_manager: config_manager(gpu.partition.is_some(), tolerations),
-        selector: input.selector(pool),
+        selector: crate::plan::nodes::lasting_selector(input.design(), pool),
     }
 }
 

@@ -93,7 +93,7 @@ fn driver_spec(input: &Input, (id, pool, gpu): &GpuPool) -> NVIDIADriverSpec {
             Operand::off()
         },
         manager: Operand::always(versions::DRIVER_MANAGER),
-        node_selector: input.selector(pool),
+        node_selector: crate::plan::nodes::lasting_selector(input.design(), pool),
         tolerations: input.tolerations(*id),
     }
 }

@@ -160,7 +160,7 @@ impl<'a> PoolRails<'a> {
     }
 
     fn node_selector(&self) -> BTreeMap<String, String> {
-        let mut labels = self.input.selector(self.pool);
+        let mut labels = crate::plan::nodes::lasting_selector(self.input.design(), self.pool);
         if let Some(layout) = &self.ports.layout.label {
             labels.insert(rail_layout_label(self.input.design(), self.pool), layout.clone());
         }

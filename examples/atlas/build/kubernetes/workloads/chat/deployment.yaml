@@ -8,6 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     app.kubernetes.io/name: chat
+    aic.local/design: atlas
 spec:
   # Allows time to pull an image of tens of gigabytes and to load the model.
   progressDeadlineSeconds: 1200
@@ -141,6 +142,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     app.kubernetes.io/name: chat
+    aic.local/design: atlas
 spec:
   ports:
   - name: http
@@ -158,6 +160,7 @@ metadata:
     aic.local/source: workload.chat
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   maxUnavailable: 1
   selector:
@@ -175,4 +178,5 @@ metadata:
     aic.local/source: workload.chat
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 automountServiceAccountToken: false

@@ -8,6 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     app.kubernetes.io/name: gateway
+    aic.local/design: atlas
 spec:
   # Allows time to pull an image of tens of gigabytes and to load the model.
   progressDeadlineSeconds: 1200
@@ -125,6 +126,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     app.kubernetes.io/name: gateway
+    aic.local/design: atlas
 spec:
   ports:
   - name: http
@@ -142,6 +144,7 @@ metadata:
     aic.local/source: workload.gateway
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 spec:
   maxUnavailable: 1
   selector:
@@ -159,4 +162,5 @@ metadata:
     aic.local/source: workload.gateway
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 automountServiceAccountToken: false

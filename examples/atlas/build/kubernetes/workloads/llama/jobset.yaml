@@ -10,6 +10,7 @@ metadata:
     app.kubernetes.io/managed-by: aic
     kueue.x-k8s.io/queue-name: research
     kueue.x-k8s.io/priority-class: aic-p0
+    aic.local/design: atlas
 # `suspend` is omitted because Kueue's webhook sets it. Reapplying `suspend: true` would stop a running job.
 spec:
   network:
@@ -203,4 +204,5 @@ metadata:
     aic.local/source: workload.llama
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: atlas
 automountServiceAccountToken: false

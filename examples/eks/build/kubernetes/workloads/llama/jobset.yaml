@@ -9,6 +9,7 @@ metadata:
     app.kubernetes.io/managed-by: aic
     kueue.x-k8s.io/queue-name: research
     kueue.x-k8s.io/priority-class: aic-p0
+    aic.local/design: train
 # `suspend` is omitted because Kueue's webhook sets it. Reapplying `suspend: true` would stop a running job.
 spec:
   network:
@@ -162,4 +163,5 @@ metadata:
     aic.local/source: workload.llama
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: train
 automountServiceAccountToken: false

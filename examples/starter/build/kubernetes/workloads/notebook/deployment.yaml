@@ -9,6 +9,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     app.kubernetes.io/name: notebook
+    aic.local/design: starter
 spec:
   # Allows time to pull an image of tens of gigabytes and to load the model.
   progressDeadlineSeconds: 1200
@@ -133,6 +134,7 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: aic
     app.kubernetes.io/name: notebook
+    aic.local/design: starter
 spec:
   ports:
   - name: http
@@ -151,4 +153,5 @@ metadata:
     aic.local/source: workload.notebook
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 automountServiceAccountToken: false

@@ -7,6 +7,7 @@ metadata:
     aic.local/source: workload.notebook.port.http
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 spec:
   parentRefs:
   - name: office

@@ -10,6 +10,7 @@ metadata:
     app.kubernetes.io/managed-by: aic
     kueue.x-k8s.io/queue-name: everyone
     kueue.x-k8s.io/priority-class: aic-p0
+    aic.local/design: starter
 spec:
   backoffLimit: 3
   completions: 1
@@ -118,4 +119,5 @@ metadata:
     aic.local/source: workload.tune
   labels:
     app.kubernetes.io/managed-by: aic
+    aic.local/design: starter
 automountServiceAccountToken: false

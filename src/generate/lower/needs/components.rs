@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::{DEVICES, Need};
 use crate::generate::Compilation;
 use crate::generate::lower::kubernetes::{locking_namespaces, planned_attachments};
 use crate::language::design::devices::{Agent, Gpus, Ports};
@@ -11,25 +12,33 @@ use crate::language::design::{
 use crate::plan::nodes::{Resources, resources, runtime};
 use crate::support::base::names::list_of;
 
-/// One Markdown list per component.
-pub fn section(c: &Compilation) -> String {
-    let mut out = String::new();
+pub(super) fn all(c: &Compilation) -> Vec<Need> {
+    let mut needs = Vec::new();
     for &component in &c.design.cluster.existing {
-        let mut needs = of_cluster(c, component);
-        for (id, pool) in c.design.pools.with_ids().filter(|(_, pool)| !pool.hosts.is_empty()) {
-            let own = of_pool(c, component, id);
-            needs.extend(own.iter().map(|need| format!("Pool `{}`: {need}", pool.name)));
-        }
-        if needs.is_empty() {
-            continue;
+        let source = format!("existing.{component}");
+        for text in of_cluster(c, component) {
+            needs.push(Need::manual("Setting", "", &source, text));
         }
 
-        out += &format!("\n### What the workloads need from `{component}`\n\n");
-        for need in needs {
-            out += &format!("- {need}.\n");
+        for (id, pool) in c.design.pools.with_ids().filter(|(_, pool)| !pool.hosts.is_empty()) {
+            let devices =
+                devices_of_pool(c, component, pool).into_iter().map(|text| (DEVICES, text));
+            let settings = of_pool(c, component, id).into_iter().map(|text| ("Setting", text));
+            for (kind, text) in devices.chain(settings) {
+                let advice = format!("Pool `{}`: {text}", pool.name);
+                needs.push(Need::manual(kind, &pool.name, &source, advice));
+            }
         }
     }
-    out
+    needs
+}
+
+fn devices_of_pool(c: &Compilation, component: Existing, pool: &Pool) -> Vec<String> {
+    match component {
+        Existing::GpuOperator => gpu_devices(c, pool),
+        Existing::NetworkOperator => Vec::from_iter(port_devices(c, pool)),
+        _ => Vec::new(),
+    }
 }
 
 fn of_cluster(c: &Compilation, component: Existing) -> Vec<String> {
@@ -191,11 +200,9 @@ fn of_hosts(c: &Compilation, pool: &Pool) -> Vec<String> {
     needs
 }
 
-fn of_gpus(c: &Compilation, pool: &Pool) -> Vec<String> {
-    let (Some(gpus), Some(settings)) = (Gpus::of(&c.design, pool), &pool.gpu) else {
-        return Vec::new();
-    };
-    let mut needs = vec![format!("the images were checked against driver {}", settings.driver)];
+fn gpu_devices(c: &Compilation, pool: &Pool) -> Vec<String> {
+    let Some(gpus) = Gpus::of(&c.design, pool) else { return Vec::new() };
+    let mut needs = Vec::new();
 
     if !pool.mixed {
         needs.extend(advertised(&resources::gpus(&c.design, pool, pool.hosts[0])));
@@ -207,9 +214,20 @@ fn of_gpus(c: &Compilation, pool: &Pool) -> Vec<String> {
             mig.strategy
         ));
     }
-    if let Some((_, handler)) = runtime::class(&c.design, pool) {
-        needs.push(format!("the container runtime must have the handler `{handler}`"));
-    } else if let Some(class) = runtime::provided_class(&c.design, pool) {
+    needs
+}
+
+fn of_gpus(c: &Compilation, pool: &Pool) -> Vec<String> {
+    let (Some(_), Some(settings)) = (Gpus::of(&c.design, pool), &pool.gpu) else {
+        return Vec::new();
+    };
+    let mut needs = vec![format!("the images were checked against driver {}", settings.driver)];
+
+    // The handler of the pool's own class is derived from that object.
+    if runtime::class(&c.design, pool).is_some() {
+        return needs;
+    }
+    if let Some(class) = runtime::provided_class(&c.design, pool) {
         needs.push(format!("the cluster must have the RuntimeClass `{class}`"));
     } else if pool.gpu.is_some() && runtime::is_tenant(&c.design) {
         needs.push("pods must get their GPUs without a RuntimeClass".into());
@@ -217,8 +235,7 @@ fn of_gpus(c: &Compilation, pool: &Pool) -> Vec<String> {
     needs
 }
 
-fn of_ports(c: &Compilation, pool: &Pool) -> Vec<String> {
-    let mut needs = Vec::new();
+fn port_devices(c: &Compilation, pool: &Pool) -> Option<String> {
     let mut amounts = Vec::new();
     for name in resources::ports(&c.design, pool, pool.hosts[0]).keys() {
         let count = c.nodes.pool_allocatable(pool).and_then(|all| all.get(name));
@@ -227,10 +244,11 @@ fn of_ports(c: &Compilation, pool: &Pool) -> Vec<String> {
             None => format!("`{name}`"),
         });
     }
-    if !amounts.is_empty() {
-        needs.push(format!("each node must provide {}", list_of(&amounts, "and")));
-    }
+    (!amounts.is_empty()).then(|| format!("each node must provide {}", list_of(&amounts, "and")))
+}
 
+fn of_ports(c: &Compilation, pool: &Pool) -> Vec<String> {
+    let mut needs = Vec::new();
     let is_attached = !planned_attachments(&c.design, &c.topology).is_empty();
     let Some(ports) = Ports::of(&c.design, pool).filter(|_| is_attached) else { return needs };
     for chain in ports.fabrics().filter_map(|fabric| ports.chain(fabric)) {

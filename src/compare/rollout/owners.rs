@@ -1,0 +1,220 @@
+//! Checks the plan against the cluster, moves the owner's marks, and releases what becomes
+//! `existing`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::super::releases::releases;
+use super::super::{Change, ChangeKind, Comparison, Impact, Side};
+use super::objects::is_renamed;
+use super::stages::Stage;
+use super::{Action, Rollout, Task, select};
+use crate::compare::subject::Setting;
+use crate::generate::lower::install::is_kept;
+use crate::k8s::manifests::identity::ObjectId;
+use crate::k8s::manifests::kinds;
+use crate::plan::addons::operators;
+use crate::support::base::bundle_path::Area;
+use crate::support::base::escape::shell_word;
+use crate::support::base::folder::Folder;
+
+/// The Helm releases of the old bundle that the rollout's commands name.
+#[derive(Clone, Debug, Default)]
+pub(in crate::compare) struct OldReleases {
+    /// The namespace of each release.
+    all: BTreeMap<String, String>,
+    /// The releases that the new bundle lacks.
+    removed: BTreeSet<String>,
+}
+
+impl OldReleases {
+    pub fn between(comparison: &Comparison, sides: [&Side; 2]) -> Self {
+        if !comparison.changes.iter().any(|change| change.path().is_under(Area::Install)) {
+            return Self::default();
+        }
+
+        let [old, new] = sides.map(releases);
+        let mut found = Self::default();
+        // A chart that Helm only renders has no namespace.
+        for (name, release) in old.into_iter().filter(|(_, own)| !own.namespace.is_empty()) {
+            if !new.contains_key(&name) {
+                found.removed.insert(name.clone());
+            }
+            found.all.insert(name, release.namespace);
+        }
+        found
+    }
+
+    fn key(&self, name: &str) -> Option<String> {
+        Some(format!("release/{}/{name}", self.all.get(name)?))
+    }
+
+    /// The keys of the removed releases that some changes belong to.
+    pub(super) fn removed_by(&self, changes: &[&Change]) -> Vec<String> {
+        let is_changed = |name: &&String| {
+            changes.iter().any(|change| {
+                change.path().release() == Some(name)
+                    || change.path().is_under(Area::Install)
+                        && change.id().is_some_and(|id| id.name == **name)
+            })
+        };
+
+        // Later add-ons depend on earlier ones.
+        let mut names = Vec::from_iter(self.removed.iter().filter(is_changed));
+        names.sort_by_key(|name| std::cmp::Reverse(operators::position(name)));
+        names.into_iter().filter_map(|name| self.key(name)).collect()
+    }
+}
+
+/// The name by which the scripts know an object, such as `deployment/shop/api`.
+pub(super) fn key(id: &ObjectId) -> String {
+    match &id.namespace {
+        Some(namespace) => format!("{}/{namespace}/{}", id.resource(), id.name),
+        None => format!("{}/{}", id.resource(), id.name),
+    }
+}
+
+impl Action {
+    /// Calls a command of `install/owned.sh`, which first checks the owner.
+    pub(super) fn owned<T: AsRef<str>>(command: &str, words: impl IntoIterator<Item = T>) -> Self {
+        let mut line = format!("sh install/owned.sh {command}");
+        for word in words {
+            line += &format!(" {}", shell_word(word.as_ref()));
+        }
+        Self::Run(line)
+    }
+}
+
+const ON_THE_CLUSTER: [Stage; 7] = [
+    Stage::Marks,
+    Stage::HandOver,
+    Stage::Release,
+    Stage::Operators,
+    Stage::Objects,
+    Stage::Workloads,
+    Stage::Removal,
+];
+
+impl Rollout<'_> {
+    /// Runs before the first change of an object.
+    pub(super) fn plan(&self) -> Task {
+        let marks = self.changes(&[Stage::Marks]);
+        let mut task = Task::new("Check the plan against the cluster", &marks);
+        task.back =
+            "nothing is needed, unless the design has a new name; then roll out the old name";
+
+        // A host that is down must not keep its own repair from starting.
+        let changes = self.changes(&ON_THE_CLUSTER);
+        if changes.iter().all(|change| change.path().is_in(Folder::Nodes)) {
+            return task;
+        }
+
+        let mut command = self.plan_command() + " --mark";
+        if let Some(change) = marks.first() {
+            let [old_name, _] = super::platforms::values(change);
+            if !old_name.is_empty() {
+                command += &format!(" --renamed-from {}", shell_word(old_name));
+            }
+            for key in self.deployed_without_mark(&changes) {
+                command += &format!(" --earlier {}", shell_word(&key));
+            }
+        }
+        task.run(command);
+        task
+    }
+
+    /// Skips the checks that would fail only until a step of this rollout has run.
+    pub(super) fn plan_command(&self) -> String {
+        let mut skipped = Vec::new();
+        let frees_names = [Folder::Network, Folder::Workloads]
+            .into_iter()
+            .any(|folder| !self.displaced(folder).is_empty());
+
+        if frees_names || !self.changes(&[Stage::Upgrade]).is_empty() {
+            skipped.push("dry-run".to_owned());
+        }
+        for change in self.changes(&[Stage::Objects, Stage::Workloads]) {
+            if matches!(change.impact, Impact::Recreate | Impact::JobRestart) && !is_renamed(change)
+            {
+                skipped.extend(change.id().map(|id| format!("dry-run:{}", key(id))));
+            }
+        }
+        if self.after.hosts.len() > self.before.hosts.len() || !self.joining.is_empty() {
+            skipped.push("nodes".to_owned());
+        }
+
+        let options = skipped.iter().map(|check| format!(" --skip {}", shell_word(check)));
+        format!("sh install/plan.sh{}", String::from_iter(options))
+    }
+
+    /// What the plan cannot find or recognize in the new bundle.
+    fn deployed_without_mark(&self, changes: &[&Change]) -> BTreeSet<String> {
+        let old_releases = &self.comparison.old_releases;
+        let mut keys = BTreeSet::new();
+
+        for change in changes.iter().filter(|own| !matches!(own.what, ChangeKind::Added { .. })) {
+            let leaves = change.what == ChangeKind::Removed || is_renamed(change);
+            if leaves || change.path().is_in(Folder::Workloads) {
+                keys.extend(change.deployed_id().map(key));
+            }
+
+            match change.setting() {
+                Some(Setting::Release(name)) => keys.extend(old_releases.key(name)),
+                _ => keys.extend(change.path().release().and_then(|name| old_releases.key(name))),
+            }
+        }
+        keys
+    }
+
+    fn release_command(&self) -> Option<Action> {
+        let changes = select(&self.comparison.changes, |change| change.is_released);
+
+        let mut keys = Vec::from_iter(changes.iter().filter_map(|own| own.deployed_id()).map(key));
+        keys.extend(self.comparison.old_releases.removed_by(&changes));
+        (!keys.is_empty()).then(|| Action::owned("release", keys))
+    }
+
+    pub(super) fn release(&self) -> Task {
+        let changes = self.changes(&[Stage::Release]);
+        let when = if self.has_gitops() { ", before you merge" } else { "" };
+
+        let mut task = Task::new(format!("Release what becomes `existing`{when}"), &changes);
+        task.impact = Impact::None;
+        task.back = "revert the design, and run install/install.sh with `--adopt` for each object";
+        task.actions.extend(self.release_command());
+        task
+    }
+
+    /// Until the merge, the controller restores the marks.
+    pub(super) fn release_again(&self) -> Task {
+        let mut task = Task::new("Remove the marks that the GitOps controller has restored", &[]);
+        if let Some(command) = self.release_command().filter(|_| self.has_gitops()) {
+            task.actions.extend([self.push(), command]);
+        }
+        task
+    }
+
+    /// The deletion of a namespace, which names what has created objects in it.
+    pub(super) fn delete_namespace(&self, name: &str) -> Action {
+        let mut words = vec![format!("namespace/{name}")];
+
+        let old_releases = &self.comparison.old_releases;
+        for release in old_releases.removed.iter().filter(|own| old_releases.all[*own] == name) {
+            // A controller does not uninstall such a release, so its objects may still be in use.
+            if self.has_gitops() && is_kept(release) {
+                continue;
+            }
+            words.extend(old_releases.key(release));
+
+            let secrets = operators::named(release).map_or(&[][..], |own| own.generated_secrets);
+            words.extend(secrets.iter().map(|secret| format!("secret/{name}/{secret}")));
+        }
+
+        for id in self.comparison.changes.iter().filter_map(Change::deployed_id) {
+            let creates_objects = id.is(kinds::STATEFUL_SET) || id.is(kinds::CERTIFICATE);
+            if creates_objects && id.namespace.as_deref() == Some(name) {
+                words.push(key(id));
+            }
+        }
+        Action::owned("delete", words)
+    }
+}

@@ -1,0 +1,279 @@
+//! The Kubernetes objects and APIs that the bundle's objects name, and that it does not contain.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::super::references::{self, Reference};
+use super::super::secrets::{self, Required};
+use super::super::{Artifacts, existing};
+use super::{Applied, Due, Need};
+use crate::generate::Compilation;
+use crate::k8s::manifests::kinds::group_of;
+use crate::k8s::manifests::tree::Tree as _;
+use crate::language::design::{Controller, Existing, StorageKind};
+use crate::plan::addons::operators::Wave;
+use crate::support::base::bundle_path::BundlePath;
+use crate::support::base::folder::Folder;
+
+/// A kind that an object cannot work without.
+struct Kind {
+    name: &'static str,
+    group: &'static str,
+    /// The directories whose operators create objects of this kind.
+    created_for: &'static [Folder],
+}
+
+const fn kind(name: &'static str, group: &'static str, created_for: &'static [Folder]) -> Kind {
+    Kind { name, group, created_for }
+}
+
+const KINDS: [Kind; 17] = [
+    kind("Namespace", "", &[]),
+    kind("Secret", "", &[]),
+    kind("ConfigMap", "", &[]),
+    kind("ServiceAccount", "", &[]),
+    kind("PersistentVolumeClaim", "", &[]),
+    kind("PersistentVolume", "", &[]),
+    kind("PriorityClass", "scheduling.k8s.io", &[]),
+    kind("RuntimeClass", "node.k8s.io", &[Folder::Runtime, Folder::Gpu]),
+    kind("StorageClass", "storage.k8s.io", &[Folder::Storage]),
+    kind("DeviceClass", "resource.k8s.io", &[Folder::Gpu, Folder::Network]),
+    kind("IngressClass", "networking.k8s.io", &[Folder::Gateways]),
+    kind("GatewayClass", "gateway.networking.k8s.io", &[Folder::Gateways]),
+    kind("Gateway", "gateway.networking.k8s.io", &[]),
+    kind("NetworkAttachmentDefinition", "k8s.cni.cncf.io", &[Folder::Network]),
+    kind("Network", "networking.gke.io", &[]),
+    kind("LocalQueue", "kueue.x-k8s.io", &[]),
+    kind("WorkloadPriorityClass", "kueue.x-k8s.io", &[]),
+];
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Name {
+    kind: String,
+    namespace: String,
+    name: String,
+}
+
+impl Name {
+    fn new(kind: &str, namespace: &str, name: &str) -> Self {
+        Self { kind: kind.into(), namespace: namespace.into(), name: name.into() }
+    }
+
+    fn of(reference: Reference) -> Self {
+        Self::new(reference.kind, reference.namespace.unwrap_or_default(), reference.name)
+    }
+
+    /// Whether Kubernetes creates the object.
+    fn is_built_in(&self) -> bool {
+        match &*self.kind {
+            "Namespace" => ["default", "kube-system"].contains(&&*self.name),
+            "ServiceAccount" | "Network" => self.name == "default",
+            "PriorityClass" => self.name.starts_with("system-"),
+            "ConfigMap" => self.name == "kube-root-ca.crt",
+            _ => false,
+        }
+    }
+
+    fn title(&self) -> String {
+        match &*self.namespace {
+            "" => format!("{} `{}`", self.kind, self.name),
+            namespace => format!("{} `{}` in namespace `{namespace}`", self.kind, self.name),
+        }
+    }
+}
+
+/// Who names a missing object.
+#[derive(Default)]
+struct Users {
+    keys: BTreeSet<String>,
+    has_workload: bool,
+    /// Whether the design says that the cluster has the object.
+    is_declared: bool,
+}
+
+/// The needs, and the Secrets and ConfigMaps among them that the user must create.
+pub(super) fn missing(
+    c: &Compilation,
+    artifacts: &Artifacts,
+    applied: &[Applied],
+) -> (Vec<Need>, Vec<Required>) {
+    let provided = provided(artifacts, applied);
+    let mut named = named(applied);
+    let mut needs = Vec::new();
+
+    for (kind, name) in existing::objects(c) {
+        if kind == "CustomResourceDefinition" {
+            needs.push(api(name));
+            continue;
+        }
+
+        let (namespace, name) = name.split_once('/').unwrap_or(("", &name));
+        named.entry(Name::new(kind, namespace, name)).or_default().is_declared = true;
+    }
+    named.retain(|name, _| !provided.contains(name) && !name.is_built_in());
+
+    // The design knows the keys of these objects, and some of them are named only in Helm values.
+    let mut required = secrets::required(c);
+    required.retain(|own| !provided.contains(&name_of(own)));
+    for entry in &required {
+        let users = named.remove(&name_of(entry)).unwrap_or_default();
+        needs.push(to_create(entry, users.keys));
+    }
+
+    let with_operators = namespaces_with_operators(applied);
+    for (name, users) in named {
+        let Some(kind) = KINDS.iter().find(|kind| kind.name == name.kind) else { continue };
+        let may_appear =
+            with_operators.contains(&*name.namespace) || may_come_from_addon(c, kind, &users);
+
+        if let ("Secret" | "ConfigMap", false) = (kind.name, may_appear) {
+            let entry = Required::of_pods(kind.name == "Secret", &name.namespace, &name.name);
+            needs.push(to_create(&entry, users.keys));
+            required.push(entry);
+            continue;
+        }
+
+        let due = if may_appear { Due::Addon } else { Due::Before };
+        needs.push(existing_object(c, kind, name, due, users.keys));
+    }
+    (needs, required)
+}
+
+fn provided(artifacts: &Artifacts, applied: &[Applied]) -> BTreeSet<Name> {
+    let of_platform = artifacts.documents_under("cluster/");
+    let of_platform = of_platform.iter().map(|(_, document)| &document.value);
+
+    let mut names = BTreeSet::new();
+    for object in applied.iter().map(|own| own.value).chain(of_platform) {
+        names.extend(Reference::to(object).map(Name::of));
+
+        // cert-manager writes this Secret.
+        if object["kind"] == "Certificate" {
+            let namespace = object["metadata"].string_of("namespace");
+            names.insert(Name::new("Secret", namespace, object["spec"].string_of("secretName")));
+        }
+    }
+    names
+}
+
+fn named(applied: &[Applied]) -> BTreeMap<Name, Users> {
+    let mut named = BTreeMap::<Name, Users>::new();
+    for object in applied {
+        let is_workload = BundlePath(object.file).is_in(Folder::Workloads);
+        let key = object.key();
+
+        for reference in references::required_by(object.value) {
+            let users = named.entry(Name::of(reference)).or_default();
+            users.keys.insert(key.clone());
+            users.has_workload |= is_workload;
+        }
+        for network in references::gke_networks(object.value) {
+            named.entry(Name::new("Network", "", &network)).or_default().keys.insert(key.clone());
+        }
+    }
+    named
+}
+
+/// The namespaces in which a manifest has a custom resource, whose operator can create anything.
+fn namespaces_with_operators<'a>(applied: &[Applied<'a>]) -> BTreeSet<&'a str> {
+    let mut namespaces = BTreeSet::new();
+    for object in applied.iter().filter(|own| own.is_copied) {
+        let group = group_of(object.value.string_of("apiVersion"));
+        let is_known = crate::k8s::openapi::is_built_in(group)
+            || Controller::ALL.iter().any(|own| own.group() == group);
+        if !is_known {
+            namespaces.extend(object.value["metadata"]["namespace"].as_str());
+        }
+    }
+    namespaces
+}
+
+fn may_come_from_addon(c: &Compilation, kind: &Kind, users: &Users) -> bool {
+    let releases = &c.addons.releases;
+    if kind.name == "Namespace" {
+        return false;
+    }
+
+    // The contents of the user's charts are not known.
+    if releases.iter().any(|release| release.wave == Wave::User) {
+        return true;
+    }
+    if users.is_declared {
+        return false;
+    }
+
+    // An operator's own objects name the accounts and Secrets of its chart.
+    if !users.has_workload && kind.group.is_empty() {
+        return !releases.is_empty();
+    }
+
+    // A distribution creates its classes soon after its API server has started.
+    let is_new = !c.design.cluster.has(Existing::Kubernetes);
+    kind.created_for.iter().any(|folder| {
+        is_new
+            || releases.iter().any(|release| match folder {
+                Folder::Gateways => release.wave <= Wave::Certificates,
+                _ => release.serves.contains(folder),
+            })
+    })
+}
+
+fn api(resource: String) -> Need {
+    Need {
+        kind: "API".into(),
+        advice: format!("The CRD {resource}, from a component that `existing` lists"),
+        name: resource,
+        due: Due::Before,
+        ..Need::default()
+    }
+}
+
+fn name_of(entry: &Required) -> Name {
+    Name::new(entry.object_kind(), &entry.namespace, &entry.name)
+}
+
+fn to_create(entry: &Required, users: BTreeSet<String>) -> Need {
+    Need {
+        kind: entry.object_kind().into(),
+        namespace: entry.namespace.clone(),
+        name: entry.name.clone(),
+        value: entry.object_kind().to_lowercase(),
+        due: Due::Later,
+        users,
+        advice: entry.sentence(),
+        source: String::new(),
+        command: entry.command(),
+    }
+}
+
+fn existing_object(
+    c: &Compilation,
+    kind: &Kind,
+    name: Name,
+    due: Due,
+    users: BTreeSet<String>,
+) -> Need {
+    let storage = c.design.storages.iter().find(|storage| match &storage.kind {
+        StorageKind::External { class, .. } => kind.name == "StorageClass" && *class == name.name,
+        _ => false,
+    });
+    let source = storage.map(|own| own.at.source.to_string()).unwrap_or_default();
+
+    let advice = match due {
+        _ if !source.is_empty() => format!("{} ({source})", name.title()),
+        Due::Addon => format!("{}, unless an add-on or an operator creates it", name.title()),
+        _ => format!("{}, which the bundle does not create", name.title()),
+    };
+    let resource = format!("{}.{}", kind.name.to_lowercase(), kind.group);
+
+    Need {
+        kind: name.kind,
+        namespace: name.namespace,
+        name: name.name,
+        value: resource.trim_end_matches('.').into(),
+        due,
+        users,
+        advice,
+        source,
+        command: String::new(),
+    }
+}

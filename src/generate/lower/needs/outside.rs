@@ -1,0 +1,122 @@
+//! What the bundle needs outside Kubernetes: programs, exports, DNS records, firmware and logins.
+
+use super::super::connectivity;
+use super::super::exports::{nfs_export, write_access};
+use super::{Due, Need};
+use crate::generate::Compilation;
+use crate::language::design::{Design, Storage, StorageKind};
+use crate::plan::topology::peer_traffic::PeerTraffic;
+
+pub(super) fn all(c: &Compilation, programs: &[&str]) -> Vec<Need> {
+    let design = &c.design;
+    let mut needs = Vec::new();
+
+    for program in programs {
+        let advice = format!("`{program}` on the machine that runs `install.sh`");
+        needs.push(Need { due: Due::Before, ..Need::manual("Program", program, "", advice) });
+    }
+    for registry in &design.cluster.registry_logins {
+        let advice = format!(
+            "The line `{registry} USER:PASSWORD` in `~/.aic/{}.registries`, for the playbook. For \
+            charts from that registry, also run `helm registry login`",
+            design.cluster.name
+        );
+        needs.push(Need::manual("Login", registry, "cluster.images", advice));
+    }
+
+    for storage in &design.storages {
+        needs.extend(of_storage(c, storage));
+    }
+    needs.extend(of_hosts(c));
+    needs.extend(of_queues(design));
+
+    for (name, target) in connectivity::records(c) {
+        let advice = format!("A DNS record that points `{name}` to {target}");
+        needs.push(Need { value: target, ..Need::manual("DNS", &name, "", advice) });
+    }
+    for advice in connectivity::settings(c) {
+        needs.push(Need::manual("Setting", "", "", advice));
+    }
+    needs
+}
+
+fn of_storage(c: &Compilation, storage: &Storage) -> Vec<Need> {
+    let (design, source) = (&c.design, &*storage.at.source);
+    let need =
+        |kind, text: &str| Need::manual(kind, &storage.name, source, format!("{text} ({source})"));
+
+    let access = [nfs_export(c, storage), write_access(design, storage)];
+    let mut needs = Vec::from_iter(access.iter().flatten().map(|text| need("Export", text)));
+
+    if design.needs_driver(storage) {
+        let of_driver = (storage.driver().prerequisite)(design.cluster.distribution);
+        let software = of_driver.into_iter().chain(transport_software(storage));
+        needs.extend(software.map(|text| need("Software", text)));
+    }
+    needs
+}
+
+/// Source: docs.nvidia.com/gpudirect-storage, "NVMe and NVMe-oF Troubleshooting".
+fn transport_software(storage: &Storage) -> Vec<&'static str> {
+    let is_rdma = storage.transports() == [crate::language::design::drivers::Transport::Rdma];
+    let module = match storage.kind {
+        StorageKind::Nfs(_) | StorageKind::Vast(_) if is_rdma => {
+            "On every host: `rdma-core` and the kernel module `rpcrdma`. The server must accept \
+            NFS over RDMA on port 20049"
+        }
+        StorageKind::External { nvme_of: Some(_), .. } => {
+            "On every host: a kernel with the NVMe-oF modules, which Ubuntu's cloud images have in \
+            `linux-modules-extra`, and a unique `/etc/nvme/hostnqn`"
+        }
+        _ => return Vec::new(),
+    };
+    let direct = "For GPUDirect Storage: the NFS and NVMe drivers of NVIDIA DOCA on the GPU hosts";
+    [module].into_iter().chain(storage.gds.then_some(direct)).collect()
+}
+
+fn of_hosts(c: &Compilation) -> Vec<Need> {
+    let design = &c.design;
+    let mut needs = Vec::new();
+
+    for volume in &design.volumes {
+        if let Some((host, path)) = volume.host.zip(volume.existing.as_ref()) {
+            let (host, source) = (&design.hosts[host].name, &*volume.at.source);
+            let advice = format!("The directory `{path}` on host `{host}` ({source})");
+            needs.push(Need::manual("Directory", path, source, advice));
+        }
+    }
+
+    for pool in design.pools.iter().filter(|_| design.installs_cluster()) {
+        if c.topology.peer_traffic(design, pool) == Some(PeerTraffic::GpuToGpu) {
+            let advice = format!(
+                "PCIe ACS disabled in the firmware of the hosts of pool `{}`. Otherwise, a pod \
+                with several GPUs can hang",
+                pool.name
+            );
+            needs.push(Need::manual("Firmware", &pool.name, &pool.at.source, advice));
+        }
+    }
+    needs
+}
+
+fn of_queues(design: &Design) -> Vec<Need> {
+    let mut needs = Vec::new();
+    for queue in &design.queues {
+        let (name, source) = (&queue.name, &*queue.at.source);
+        let advice = format!("A login for the users of queue `{name}`. See users/{name}/README.md");
+        needs.push(Need::manual("Login", name, source, advice));
+
+        for check in &queue.checks {
+            let advice = format!(
+                "AdmissionCheck `{check}` and its controller. Queue `{name}` admits nothing \
+                without them"
+            );
+            needs.push(Need {
+                value: "admissioncheck.kueue.x-k8s.io".into(),
+                due: Due::Later,
+                ..Need::manual("AdmissionCheck", check, source, advice)
+            });
+        }
+    }
+    needs
+}

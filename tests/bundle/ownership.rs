@@ -1,0 +1,145 @@
+//! The owner's mark, the needs of a bundle, and what a rollout releases. `.ci/e2e ownership` runs
+//! the scripts.
+
+use aic::compare::Impact;
+use serde_json::{Value, json};
+
+use crate::common::*;
+
+const MARK: &str = "aic.local/design";
+
+fn case(name: &str) -> StringMap {
+    project(&std::fs::read_to_string(format!("tests/data/ownership/{name}.aic")).unwrap())
+}
+
+fn built(files: &StringMap) -> StringMap {
+    build_bundle(&checked(files))
+}
+
+fn objects(bundle: &StringMap) -> Vec<Value> {
+    let is_manifest = |path: &&String| {
+        path.starts_with("kubernetes/")
+            && path.ends_with(".yaml")
+            && !path.contains("kustomization")
+    };
+    bundle.keys().filter(is_manifest).flat_map(|path| documents(bundle, path)).collect()
+}
+
+/// The kind, name and due date of each need.
+fn needs(files: &StringMap) -> Vec<String> {
+    let table = build_file(&checked(files), "install/needs.tsv");
+    let rows = table.lines().map(|line| Vec::from_iter(line.split('\t')));
+    rows.map(|cells| format!("{} {} {}", cells[0], cells[2], cells[4])).collect()
+}
+
+#[test]
+fn each_object_names_its_design_and_no_pod_template_does() {
+    let all = objects(bundle_of("starter"));
+    assert!(all.len() > 50);
+
+    for object in all {
+        assert_eq!(object["metadata"]["labels"][MARK], "starter", "{object}");
+        assert!(!object["spec"].to_string().contains(MARK), "{object}");
+    }
+}
+
+#[test]
+fn a_new_name_moves_the_marks_and_disturbs_nothing() {
+    let old = case("namespace");
+    let comparison = compared(&old, &with_edits(&old, &[("cluster lab", "cluster campus")]));
+
+    assert_eq!(comparison.worst(), Impact::None);
+    assert!(commands(&comparison).contains("--mark --renamed-from lab"));
+}
+
+#[test]
+fn a_namespace_that_becomes_existing_is_released() {
+    for gitops in ["none", "flux", "argocd"] {
+        let setting = format!("scheduler = kube, gitops = {gitops}");
+        let old = with_edits(&case("namespace"), &[("scheduler = kube", &setting)]);
+        let new = with_edits(&old, &[("gpu_operator]", "gpu_operator, namespaces]")]);
+
+        let comparison = compared(&old, &new);
+        let script = commands(&comparison);
+        assert!(script.contains("owned.sh release namespace/billing"), "{script}");
+        assert!(!script.contains("delete namespace"), "{script}");
+        assert!(comparison.losses.is_empty(), "{:?}", comparison.losses);
+    }
+}
+
+#[test]
+fn an_operator_that_becomes_existing_is_released() {
+    let old = case("operators");
+    let new = with_edits(&old, &[("[kubernetes]", "[kubernetes, gpu_operator, prometheus]")]);
+
+    let script = commands(&compared(&old, &new));
+    let released = script.lines().find(|line| line.contains("owned.sh release")).expect(&script);
+    for key in [
+        "release/gpu-operator/gpu-operator",
+        "release/monitoring/kube-prometheus-stack",
+        "namespace/monitoring",
+        "/cluster-policy",
+    ] {
+        assert!(released.contains(key), "{key}: {released}");
+    }
+    assert!(!script.contains("delete release") && !script.contains("delete namespace"), "{script}");
+}
+
+#[test]
+fn a_deleted_namespace_is_a_loss() {
+    let old = case("namespace");
+    let comparison = compared(&old, &with_edits(&old, &[("\"billing\"", "\"sales\"")]));
+
+    assert!(format!("{:?}", comparison.losses).contains("billing"));
+    assert!(commands(&comparison).contains("owned.sh delete namespace/billing"));
+}
+
+#[test]
+fn needs_come_from_the_final_objects() {
+    let has = |files: &StringMap, need: &str| {
+        let all = needs(files);
+        assert!(all.iter().any(|own| own == need), "{need}: {all:#?}");
+    };
+    has(&case("gke"), "Network rdma-7 before");
+    has(&case("handler"), "Handler runsc before");
+    has(&case("only-job"), "Namespace team before");
+
+    let patch = r#"patch p { target = "Job/run", merge { spec { template { spec {
+        priorityClassName = "theirs" } } } } }
+        patch none"#;
+    has(&with_edits(&case("only-job"), &[("patch none", patch)]), "PriorityClass theirs before");
+}
+
+#[test]
+fn an_existing_operators_namespace_gets_no_claim_template() {
+    let all = objects(&built(&case("dra")));
+    assert!(all.iter().any(|own| own["kind"] == "ResourceClaimTemplate"));
+    assert!(all.iter().all(|own| own["metadata"]["name"] != "all-gpus"));
+}
+
+#[test]
+fn the_sriov_daemon_runs_only_in_its_pool() {
+    let selector = |files: &StringMap| {
+        let values = documents(&built(files), "install/network-operator/values.yaml");
+        let text = values[0].to_string();
+        text.contains("configDaemonNodeSelector") && text.contains("/pool\":\"train\"")
+    };
+
+    assert!(selector(&case("sriov")));
+    assert!(!selector(&with_file(&case("sriov"), "cluster.lock", "aic-lock 1 defaults 6\n")));
+}
+
+#[test]
+fn sriov_policies_select_a_label_that_stays() {
+    let all = objects(&built(&case("discovered-label")));
+    let label = "aic.local.node-restriction.kubernetes.io/pool";
+
+    let policy = all.iter().find(|own| own["kind"] == "SriovNetworkNodePolicy").unwrap();
+    assert_eq!(policy["spec"]["nodeSelector"], json!({ label: "gpus" }));
+
+    let node = all.iter().find(|own| own["kind"] == "Node").unwrap();
+    assert_eq!(node["metadata"]["labels"][label], "gpus");
+
+    let mut of_operator = all.iter().filter(|own| own["kind"].to_string().contains("Sriov"));
+    assert!(of_operator.all(|own| !own.to_string().contains("gpu.product")));
+}
