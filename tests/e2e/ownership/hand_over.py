@@ -1,0 +1,99 @@
+"""Objects that leave the design."""
+
+import designs
+import lab
+from lab import exists, install, says
+
+from kit import api, control_plane
+from kit.control_plane import kubectl
+from kit.namespaces import wait
+from kit.runner import sh
+
+OTHER = 'workload web : service { namespace = "web", image = "example.com/web:1", cpu = 1, memory = 1GiB }\n'
+
+
+def claim(namespace):
+    spec = {
+        "accessModes": ["ReadWriteOnce"],
+        "storageClassName": "theirs",
+        "resources": {"requests": {"storage": "1Gi"}},
+    }
+    return api.new("v1", "PersistentVolumeClaim", "theirs", namespace, spec=spec)
+
+
+def start(text):
+    lab.build(text)
+    lab.start()
+    install()
+
+
+def test_namespace():
+    start(designs.design(designs.SERVICE))
+    api.apply(claim("shop"))
+
+    lab.roll_out(designs.design(designs.SERVICE, ["gpu_operator", "namespaces"]))
+    assert exists("deployment", "api", "shop")
+    assert not kubectl("get namespaces -l aic.local/design -o name")
+
+    lab.uninstall()
+    assert exists("pvc", "theirs", "shop")
+
+
+def test_release():
+    start(designs.design(designs.JOB, []))
+    sh("helm", "status", "gpu-operator", "-n", "gpu-operator")
+
+    lab.roll_out(designs.design(designs.JOB))
+    lab.uninstall()
+    sh("helm", "status", "gpu-operator", "-n", "gpu-operator")
+
+
+def test_deleted_namespace():
+    start(designs.design(designs.SERVICE + OTHER))
+    api.apply(claim("shop"))
+
+    says(lab.roll_out(designs.design(OTHER), code=1), "PersistentVolumeClaim shop/theirs")
+    assert exists("pvc", "theirs", "shop")
+
+    api.delete(claim("shop"))
+    lab.run("sh", "rollout.sh", "--yes")
+    assert not exists("namespace", "shop")
+
+
+def test_deleted_queue():
+    other = "queue other { gpus = 1 }\n"
+    start(designs.design(designs.QUEUE + other))
+    api.apply(api.new("v1", "ConfigMap", "theirs", "research"))
+    kubectl("create job by-hand -n research --image=theirs")
+    may_submit = "auth can-i create jobs -n research --as=user --as-group=research"
+    assert kubectl(may_submit).strip() == "yes"
+
+    lab.roll_out(designs.design(other), code=1)
+    assert exists("configmap", "theirs", "research")
+    assert kubectl(may_submit, codes=(1,)).strip() == "no"
+    assert wait(lambda: not control_plane.items("jobs"))
+
+
+def test_uninstall():
+    volumes = """storage files : nfs { server = "10.0.0.9:/export", capacity = 1TB }
+volume data { storage = files, size = 10GB, access = read_write_many }
+workload files_ui : service { namespace = "data", image = "example.com/ui:1", cpu = 1, memory = 1GiB, mount { volume = data, path = "/data" } }
+"""
+    lab.build(designs.design(volumes + designs.QUEUE + OTHER, monitoring=True))
+    lab.start()
+
+    # A chart has a volume, and somebody else uses Kueue.
+    [stack] = [release for release in lab.bundle_releases() if release["name"] == "kube-prometheus-stack"]
+    lab.write_chart(stack["name"], stack["version"], [claim(stack["namespace"])])
+    install()
+    api.apply(api.new("kueue.x-k8s.io/v1beta2", "LocalQueue", "theirs", "default", spec={}))
+
+    claims = {item["metadata"]["uid"] for item in api.items("v1", "PersistentVolumeClaim")}
+    says(lab.uninstall(), "PersistentVolumeClaim data/data", "Others use its CRDs: LocalQueue default/theirs")
+    assert {item["metadata"]["uid"] for item in api.items("v1", "PersistentVolumeClaim")} == claims
+    assert len(claims) == 2
+
+    assert exists("storageclass", "files")
+    assert sorted(sh("helm", "list", "-Aq").split()) == ["csi-driver-nfs", "kube-prometheus-stack", "kueue"]
+    assert not control_plane.items("deployments,jobs")
+    assert not exists("namespace", "web")

@@ -1,0 +1,123 @@
+"""Work that the plan must never stop."""
+
+import shutil
+
+import designs
+import lab
+from collisions import settle
+from lab import assert_unchanged, install, says, snapshot
+
+from kit import api, charts
+from kit.namespaces import wait
+from kit.runner import REPOSITORY, sh
+
+EVERYTHING = designs.SERVICE + designs.QUEUE
+
+
+def pods():
+    return {item["metadata"]["uid"] for item in api.items("v1", "Pod")}
+
+
+def test_empty_cluster():
+    lab.build(designs.design(EVERYTHING, existing=[], monitoring=True))
+    lab.start()
+    empty = settle()
+
+    says(install("--plan"), "create")
+    assert_unchanged(empty)
+
+    install()
+    installed = settle()
+    for item in lab.bundle_objects():
+        assert installed[lab.key(item)]["metadata"]["labels"]["aic.local/design"] == "lab"
+
+    plan = install("--plan")
+    assert "  create " not in plan, plan
+    assert "  change " not in plan, plan
+    install()
+    assert_unchanged(installed, [name for name in installed if "sh.helm.release" not in name])
+
+    lab.uninstall()
+    left = snapshot().keys() - empty.keys()
+    assert all(name.startswith(("customresourcedefinition/", "apiservice/")) for name in left), left
+
+
+def test_interrupted():
+    lab.build(designs.design(EVERYTHING, existing=[], monitoring=True))
+    lab.start()
+
+    # Each run gets one release further.
+    broken = [
+        charts.DIRECTORY / release["chart"].rpartition("/")[2] / "templates/fail.yaml"
+        for release in lab.bundle_releases()
+    ]
+    for path in broken:
+        path.write_text('{{ fail "interrupted" }}')
+    for path in broken:
+        says(install(code=1), "interrupted")
+        path.unlink()
+
+    install()
+    assert lab.exists("deployment", "api", "shop")
+
+
+def test_full_quota():
+    lab.build(designs.design(designs.JOB, designs.TENANT))
+    lab.start()
+    api.apply(api.new("v1", "Namespace", "team"))
+    api.apply(api.new("v1", "ResourceQuota", "site", "team", spec={"hard": {"requests.nvidia.com/gpu": "0"}}))
+    assert wait(lambda: api.items("v1", "ResourceQuota")[0]["status"])
+
+    says(install(), "The quota has no room")
+    assert lab.exists("job", "run", "team")
+    says(lab.run("build/install/ready.sh", "--timeout", "10"), "the quota holds it")
+
+
+def test_jobs_only():
+    job = designs.JOB.replace("gpus = 1", 'gpus = 1, service_account = "default"')
+    patch = 'patch policies { target = "NetworkPolicy/*/*", merge = "$patch: delete" }'
+    lab.build(designs.design(job + patch, designs.TENANT))
+    lab.start()
+    api.apply(api.new("v1", "Namespace", "team"))
+    lab.become_tenant("team", [{"apiGroups": ["batch"], "resources": ["jobs"], "verbs": ["create", "get", "list"]}])
+
+    says(lab.run("build/install/install.sh", "--yes"), "Not checked")
+    assert len(api.items("batch/v1", "Job")) == 1
+    lab.run("build/install/install.sh", "--yes")
+
+
+def test_renamed():
+    lab.build(designs.design(EVERYTHING, existing=[]))
+    lab.start()
+    install()
+    settle()
+    running = pods()
+
+    lab.roll_out(designs.design(EVERYTHING, existing=[], name="campus"))
+    owners = {item["metadata"].get("labels", {}).get("aic.local/design") for item in settle().values()}
+    assert owners == {None, "campus"}, owners
+    assert pods() == running
+    install()
+
+
+def test_upgrade():
+    """The example `existing` as aic 0.7 has built it, and then with this release."""
+    sh("tar", "-xf", REPOSITORY / "tests/data/bundles-0.7.0.tar.xz", "existing/build")
+    shutil.copytree(REPOSITORY / "tests/released/0.7.0/existing", ".", dirs_exist_ok=True)
+    lab.build()
+    lab.start()
+    api.apply(api.new("v1", "Namespace", "monitoring"))
+    api.apply(api.new("storage.k8s.io/v1", "StorageClass", "local-path", provisioner="rancher.io/local-path"))
+
+    install(bundle="existing/build")
+    settle()
+    running, old = pods(), [lab.key(item) for item in lab.bundle_objects("existing/build")]
+    assert running
+
+    says(install(), "adopt")
+    install()
+    assert pods() == running
+
+    lab.uninstall()
+    assert set(old) <= snapshot().keys()
+    sh("helm", "status", "kueue", "-n", "kueue-system")
