@@ -74,12 +74,12 @@ def breakout():
 
 
 def coverage():
-    """Every action of a script needs a scenario."""
+    """Every action of a script needs a scenario, except those of owned.sh, which has a stand-in."""
     groups = [s.HOST, s.NETWORK, s.KUBEADM, s.RANCHER, s.BACKUP, s.OPERATE, s.QUEUES]
     commands = "".join(f"{scenario.command} \n" for group in groups for scenario in group).replace(".sh ", " ")
     for example in ("lustre", "workstations"):
         build(example)
-        for script in Path("build").rglob("*.sh"):
+        for script in set(Path("build").rglob("*.sh")) - {Path("build/install/owned.sh")}:
             for action in re.findall(r"^do_(\w+)\(\)", script.read_text(), re.MULTILINE):
                 assert f"{script.stem} {action.replace('_', '-')} " in commands, f"{script}: {action}"
         Path("build").rename(example)

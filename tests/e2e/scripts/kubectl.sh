@@ -139,8 +139,6 @@ case $call in
 
   # Installation and acceptance tests
   *'kustomize .') printf 'kind: Node\nmetadata:\n  name: c\n' ;;
-  *kustomize*) printf -- '---\nkind: %s\nmetadata:\n  name: one\n  namespace: team\n' Job JobSet Service ;;
-  *custom-columns=KIND*) printf '%s\n' "$input" | sed -n 's|^kind: \(.*\)|\1 team one|p' ;;
   *'get daemonsets -o name') echo daemonset/test ;;
   *'--selector aic-acceptance'*) printf '%s\n' 'a pod-a 192.0.2.1 gpus' 'b pod-b 192.0.2.2 gpus' ;;
   *' exec '*infiniband_verbs*) echo mlx5_0 ;;

@@ -273,8 +273,10 @@ QUEUES = [
     operate("stop-jobs team research"),
 ]
 
-# ready.sh changes nothing, and needs a real cluster.
-INSTALL = Scenario("/bin/sh /bundle/install/install.sh --yes --gpu-test", "put /bundle/install/ready.sh true")
+# These scripts need a real cluster. The labs `cluster` and `ownership` run them.
+STAND_INS = """put /bundle/install/ready.sh true
+for name in plan owned; do cp /mocks/ownership.sh /bundle/install/$name.sh; done"""
+INSTALL = Scenario("/bin/sh /bundle/install/install.sh --yes --gpu-test", STAND_INS)
 CLUSTER = [
     # The first installation also makes the upgrade that restarts Grafana.
     Scenario(
@@ -314,7 +316,7 @@ ACCEPTANCE = [
 
 ROLLOUT = Scenario(
     "/usr/bin/yes | /bin/sh /tmp/rollout.sh --yes /bundle",
-    "cp /bundle/rollout.sh /tmp; put /bundle/install/ready.sh true",
+    f"cp /bundle/rollout.sh /tmp; {STAND_INS}",
     optional={"current-context": "The script shows that the context is not known, and asks."},
 )
 
