@@ -13,7 +13,7 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from kit.bundle import load, objects
+from kit.bundle import contents, load, objects
 from kit.runner import sh
 from stock import mirror
 from stock.user import HOME
@@ -24,6 +24,7 @@ VOLUMES = Path("/run/volumes")
 BUILT_IN = (".k8s.io", "apps", "batch", "policy", "autoscaling", "v1")
 EXTENSIONS = ("gateway.networking.k8s.io", "snapshot.storage.k8s.io")
 GATEWAY_API = "/apis/gateway.networking.k8s.io/v1"
+GATEWAY_API_REPOSITORY = "https://github.com/kubernetes-sigs/gateway-api"
 # Real Helm installs an empty chart under the name of each release, after the CRDs of the bundle.
 HELM = """#!/bin/sh
 echo "$*" >>{run}/helm.log
@@ -75,16 +76,17 @@ def write_charts():
     (RUN / "bin/helm").write_text(HELM.format(run=RUN, helm=shutil.which("helm")))
     (RUN / "bin/helm").chmod(0o755)
     os.environ["PATH"] = f"{RUN}/bin:{os.environ['PATH']}"
-    # kubectl fetches the Gateway API with Git.
-    tags = "$(sed -n 's/.*gateway-api.*?ref=\\(.*\\)\"/\\1/p' /var/tmp/project/build/install/install.sh)"
+    publish_gateway_api()
+
+
+def publish_gateway_api():
+    """kubectl fetches the Gateway API with Git, at the tag that the bundle requests."""
     commit = "git -c user.name=lab -c user.email=lab@example.com commit -qm CRDs"
-    sh(
-        "sh",
-        "-ec",
-        f"git init -q && git add . && {commit}; for tag in {tags}; do git tag -f $tag; done",
-        cwd=RUN / "crds",
-    )
-    sh("git", "config", "--global", f"url.{RUN}/crds.insteadOf", "https://github.com/kubernetes-sigs/gateway-api")
+    sh("sh", "-ec", f"git init -q && git add . && {commit}", cwd=RUN / "crds")
+    for row in contents():
+        if row["repository"] == GATEWAY_API_REPOSITORY:
+            sh("git", "tag", "-f", row["version"], cwd=RUN / "crds")
+    sh("git", "config", "--global", f"url.{RUN}/crds.insteadOf", GATEWAY_API_REPOSITORY)
 
 
 def helm_calls():

@@ -126,7 +126,7 @@ def readme():
     Path("train.py").write_text(TRAINING_SCRIPT)
     edit("workload notebook", MORE_WORKLOADS + "workload notebook")
     sh("ssh-keygen", "-qN", "", "-t", "ed25519", "-f", "key")
-    sh("kubectl", "create", "namespace", "db")
+    sh("sh", "build/install/owned.sh", "apply", "kubernetes/namespaces/db.yaml")
     sh("kubectl", "create", "secret", "generic", "ssh", "-n", "db", "--from-file=key")
     sh("kubectl", "apply", "-f-", stdin=json.dumps(operators.definition("jobset.x-k8s.io", "v1alpha2", "JobSet", True)))
     play("site.yml", "--tags", "addons", aic_ready_timeout=240)

@@ -1,5 +1,6 @@
 """Edits and builds the design in the current directory, and reads its bundle."""
 
+import csv
 import json
 import shutil
 from pathlib import Path
@@ -54,6 +55,12 @@ def planned_nodes(bundle="build"):
 
 def install_plan():
     return json.loads(Path("build/hosts/install-plan.json").read_text())
+
+
+def contents(bundle="build"):
+    """The rows of install/contents.tsv."""
+    lines = Path(bundle, "install/contents.tsv").read_text().splitlines()
+    return list(csv.DictReader(lines, delimiter="\t", quoting=csv.QUOTE_NONE))
 
 
 def diagnostics():
