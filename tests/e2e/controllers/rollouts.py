@@ -1,5 +1,6 @@
 """Follows the commands of `aic rollout` while pods run."""
 
+import contextlib
 import functools
 import os
 import re
@@ -20,6 +21,7 @@ from kit.namespaces import wait
 from kit.runner import aic, sh
 
 RELEASED = Path(__file__).resolve().parents[2] / "released/0.4.0"
+OWNER = "aic.local/design"
 
 
 def plan():
@@ -41,14 +43,14 @@ def apply_bundle():
 
 
 def follow(command):
-    """Skips the commands that need hosts."""
+    """Skips the commands that need hosts, and the plan, which downloads the Gateway API."""
     if "install/install.sh" in command:
         apply_bundle()
     # This API server has only the beta version of MutatingAdmissionPolicy.
-    if command.endswith("-k kubernetes/namespaces"):
+    if command.endswith("owned.sh apply kubernetes/namespaces"):
         lab.apply("namespaces")
         return ""
-    if not command.startswith(("kubectl ", "sh install/operate.sh ")):
+    if not command.startswith(("kubectl ", "sh install/operate.sh ", "sh install/owned.sh ")):
         return ""
     return sh("env", "AIC_TIMEOUT=60", "sh", "-c", command, cwd="build")
 
@@ -74,7 +76,7 @@ def remove_with_rollout():
     pause = next(index for index, command in enumerate(commands) if "copy the data" in command)
 
     for command in commands[:pause]:
-        if "delete rolebinding" not in command:
+        if not re.match(r"# Lost|sh install/(plan\.sh .*--mark|owned\.sh delete rolebinding)", command):
             assert "cannot create" in members.dry_run(job, "s12"), command
         output = follow(command)
         assert "refused" not in command or not refused_in(output), output
@@ -151,6 +153,23 @@ def plant(queue, source):
     return job
 
 
+@contextlib.contextmanager
+def without_owners():
+    """The parts of `tenants` share one cluster, in which a design must not find the labels of another design."""
+
+    def forget():
+        lab.reset()
+        resources = ",".join(control_plane.kubectl("api-resources --verbs=list,patch -o name").split())
+        control_plane.kubectl(f"label {resources} --all-namespaces --selector={OWNER} {OWNER}-")
+
+    forget()
+    try:
+        yield
+    finally:
+        forget()
+
+
+@without_owners()
 def upgrade(example, workload, queue, **source):
     shutil.copytree(RELEASED / example, ".", dirs_exist_ok=True)
     with mock.patch.dict(os.environ, AIC=os.environ["AIC_PREVIOUS"]):

@@ -1,6 +1,7 @@
 """What each design in cases/ must do under the real controllers."""
 
 import json
+import re
 from pathlib import Path
 
 import lab
@@ -90,9 +91,8 @@ def uses_the_large_gpu():
 def keeps_jobs():
     def run_last_step():
         script = Path("build/install/install.sh").read_text()
-        functions = script[script.index("# documents") : script.index("if step")]
-        assert "apply_new_jobs ../kubernetes/workloads" in script
-        return sh("sh", "-ec", f"{functions}\napply_new_jobs build/kubernetes/workloads")
+        (command,) = re.findall(r"sh owned\.sh apply kubernetes/workloads.*", script)
+        return sh("sh", "-ec", command, cwd="build/install")
 
     lab.submit("r")
     assert "job.batch/j serverside-applied" in run_last_step()

@@ -1,6 +1,5 @@
 """Installs and changes the design in the current directory with the bundle's own commands and real Helm."""
 
-import json
 import os
 import re
 import shutil
@@ -10,7 +9,7 @@ from pathlib import Path
 
 import lab
 from dra import drivers, managers
-from jobs import kubelet, releases
+from jobs import kubelet
 
 from kit import api, control_plane, gpu_records
 from kit.bundle import objects
@@ -82,31 +81,8 @@ def install_again():
     assert authorities() == trusted, "the second installation replaced the certificate of a webhook"
 
 
-def do_by_hand(text):
-    """The only manual steps are those of a removed add-on."""
-    if "uninstall these add-ons" not in text:
-        assert "check that nobody has created PVCs" in text, text
-        assert not api.items("v1", "PersistentVolumeClaim")
-        return
-
-    names = text.split("uninstall these add-ons")[1].split()
-    for release in json.loads(sh("helm", "list", "-A", "-o", "json")):
-        if release["name"] in names:
-            releases.stop(release["name"])
-            sh("helm", "uninstall", release["name"], "--namespace", release["namespace"])
-
-
 def roll_out():
+    """A manual step would fail, because the script gets no answer."""
     Path("rollout.sh").write_text(aic("rollout", "build", "--script"))
     aic("build")
-
-    command = ["timeout", "600", "sh", "rollout.sh", "--yes"]
-    script = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-    text = ""
-    while character := script.stdout.read(1):
-        text += character
-        if text.endswith("[y/N] "):
-            do_by_hand(text)
-            print("y", file=script.stdin, flush=True)
-            text = ""
-    assert script.wait() == 0, text[-1500:]
+    shell("cd .. && sh rollout.sh --yes </dev/null")

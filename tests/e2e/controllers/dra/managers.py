@@ -23,13 +23,22 @@ starting = threading.Lock()
 
 def is_starting(pod):
     metadata = pod["metadata"]
-    if metadata["namespace"] not in RELEASES or "deletionTimestamp" in metadata:
+    if metadata["namespace"] not in RELEASES:
+        return False
+    if "deletionTimestamp" in metadata:
+        stop_if_uninstalled(RELEASES[metadata["namespace"]])
         return False
 
     if metadata["uid"] not in seen:
         seen.add(metadata["uid"])
         threading.Thread(target=start, args=[RELEASES[metadata["namespace"]], pod], daemon=True).start()
     return True
+
+
+def stop_if_uninstalled(release):
+    deployments = api.call("GET", api.path("apps/v1", "Deployment", release.namespace))["items"]
+    if all("deletionTimestamp" in item["metadata"] for item in deployments):
+        releases.stop(release.name)
 
 
 def get(release, kind, name):
