@@ -51,23 +51,24 @@ def migrate(delivery):
     rollout = aic("rollout", "build")
     assert "Deployment web/web" in rollout
 
+    aic("build")
+    run_step(rollout, "Check the plan")
+    run_step(rollout, "Hand over GitOps ownership")
     if delivery.name == "argocd":
         (command,) = re.findall(r"run `(sh install/argocd/connect.sh) REPOSITORY`", rollout)
-        aic("build")
         sh(*command.split(), git_server.URL, cwd="build")
     delivery.push("Migrate to the current defaults")
-    if delivery.name == "argocd":
-        delete_unowned(delivery, rollout)
+
+    # The new Applications and Kustomizations have never owned the objects that the same push removes.
+    delivery.settle(kept=["ResourceQuota/gpus"])
+    run_step(rollout, "Removed objects")
     delivery.settle()
     eventually(lambda: replaced & user.running_pods() and "the old pod of web is still running")
     assert pods <= user.running_pods(), "the migration restarted a pod"
 
 
-def delete_unowned(delivery, rollout):
-    """The new Applications have never owned what the same push removes, so the rollout's last step deletes it."""
-    delivery.settle(kept=["ResourceQuota/gpus"])
-
-    (commands,) = re.findall(r"^## \d+\. Removed objects.*?```sh\n(.*?)```", rollout, re.DOTALL | re.MULTILINE)
+def run_step(rollout, title):
+    (commands,) = re.findall(rf"^## \d+\. {title}.*?```sh\n(.*?)```", rollout, re.DOTALL | re.MULTILINE)
     sh("sh", "-ec", commands, cwd="build")
 
 
