@@ -1,10 +1,8 @@
 """Stands in for the GitHub repositories from which `install.sh` applies manifests."""
 
-import re
-from pathlib import Path
-
 from daemons import STATE
 
+from kit.bundle import contents
 from kit.runner import sh
 
 REPOSITORIES = STATE / "git"
@@ -20,6 +18,6 @@ def publish(name):
     for key, value in settings.items():
         sh("git", "config", "--global", key, value)
 
-    tag = re.search(rf"{name}//\S+\?ref=([\w.]+)", Path("build/install/install.sh").read_text())[1]
+    (tag,) = {row["version"] for row in contents() if row["repository"] == f"https://github.com/{name}"}
     for command in (["init"], ["add", "."], ["commit", "--message=Add the manifests"], ["tag", tag]):
         sh("git", *command, cwd=REPOSITORIES / name)

@@ -15,7 +15,7 @@ TRAINING = """workload train : training {
 
 
 def sync():
-    installation.run("cd install && helmfile sync && ../kubernetes/nodes/apply.sh")
+    installation.run("cd install && sh plan.sh --mark && helmfile sync && ../kubernetes/nodes/apply.sh")
 
 
 def webhook_certificate():

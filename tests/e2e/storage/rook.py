@@ -32,7 +32,8 @@ def use_pinned_crds():
 
 
 def reduce_load():
-    api.apply(api.new("v1", "Namespace", NAMESPACE))
+    # The plan of install.sh refuses a namespace without the design's label.
+    sh("kubectl", "apply", "--server-side", "-f", f"build/kubernetes/namespaces/{NAMESPACE}.yaml")
     api.apply(api.new("v1", "ConfigMap", "rook-config-override", NAMESPACE, data={"config": SMALL}))
 
 
