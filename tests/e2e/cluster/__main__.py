@@ -174,6 +174,9 @@ def test_chart(installer):
     assert db["spec"]["nodeName"] == "node-2"
     assert int(db["metadata"]["resourceVersion"]) < int(web["metadata"]["resourceVersion"])
 
+    releases = [item["metadata"]["labels"] for item in items("secrets -l owner=helm")]
+    assert {labels["name"]: labels.get("aic.local/design") for labels in releases} == {"db": "lab", "web": "lab"}
+
 
 def test_argo_waves():
     build(

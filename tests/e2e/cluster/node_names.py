@@ -1,5 +1,6 @@
 """Runs kubernetes/nodes/apply.sh on nodes whose names have dots, or are not in the design."""
 
+import re
 import shutil
 import threading
 import time
@@ -98,6 +99,10 @@ def roll_out(old, new):
     for line in aic("rollout", "old.aic", "cluster.aic", codes=(0, 1)).splitlines():
         if line.startswith(("kubectl label ", "(nodes=", "sh kubernetes/nodes/")):
             sh("sh", "-ec", line, cwd="build")
+        elif line.startswith("sh install/install.sh "):
+            # The script's other steps need the Helm repositories.
+            (step,) = re.findall(r"\.\./kubernetes/nodes/apply\.sh.*", Path("build/install/install.sh").read_text())
+            sh("sh", "-ec", step, cwd="build/install")
     return {node["metadata"]["name"]: node for node in items("nodes")}
 
 
