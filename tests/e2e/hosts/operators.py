@@ -271,11 +271,21 @@ def advertise_rails():
                 set_status("/api/v1", "nodes", node, {"capacity": {resource: count}})
 
 
+def hold_jobsets():
+    """Suspends each queued JobSet, as Kueue does until it admits the job. No controller would create its pods."""
+    prefix = "/apis/jobset.x-k8s.io/v1alpha2"
+    for jobset in api(f"{prefix}/jobsets")["items"]:
+        meta = jobset["metadata"]
+        if "kueue.x-k8s.io/queue-name" in meta["labels"] and "suspend" not in jobset["spec"]:
+            api(f"{prefix}/namespaces/{meta['namespace']}/jobsets/{meta['name']}", "PATCH", {"spec": {"suspend": True}})
+
+
 controllers = {
     "volumes": provision,
     "gateways": program_gateways,
     "operands": report_operands,
     "rails": advertise_rails,
+    "jobsets": hold_jobsets,
 }
 
 
