@@ -160,7 +160,8 @@ def without_owners():
     def forget():
         lab.reset()
         resources = ",".join(control_plane.kubectl("api-resources --verbs=list,patch -o name").split())
-        control_plane.kubectl(f"label {resources} --all-namespaces --selector={OWNER} {OWNER}-")
+        for item in control_plane.items(f"{resources} --selector={OWNER}"):
+            api.merge(item, {"metadata": {"labels": {OWNER: None}}})
 
     forget()
     try:
