@@ -19,6 +19,7 @@ main(
         "admission-needs": admission.test_needs,
         "ordinary-empty": ordinary.test_empty_cluster,
         "ordinary-interrupted": ordinary.test_interrupted,
+        "ordinary-manifest": ordinary.test_manifest,
         "ordinary-quota": ordinary.test_full_quota,
         "ordinary-jobs-only": ordinary.test_jobs_only,
         "ordinary-renamed": ordinary.test_renamed,
@@ -26,6 +27,8 @@ main(
         "hand-over-namespace": hand_over.test_namespace,
         "hand-over-release": hand_over.test_release,
         "deleted-namespace": hand_over.test_deleted_namespace,
+        "deleted-addon": hand_over.test_deleted_addon,
+        "edited-object": collisions.test_edited_object,
         "deleted-queue": hand_over.test_deleted_queue,
         "uninstall-data": hand_over.test_uninstall,
     }

@@ -1,10 +1,12 @@
 """Objects that leave the design."""
 
+import shutil
+
 import designs
 import lab
 from lab import exists, install, says
 
-from kit import api, control_plane
+from kit import api, charts, control_plane
 from kit.control_plane import kubectl
 from kit.namespaces import wait
 from kit.runner import sh
@@ -58,6 +60,25 @@ def test_deleted_namespace():
     api.delete(claim("shop"))
     lab.run("sh", "rollout.sh", "--yes")
     assert not exists("namespace", "shop")
+
+
+def test_deleted_addon():
+    """Other people's objects have the name and the label of a release."""
+    lab.build(designs.design(OTHER))
+    lab.start()
+    lab.write_chart("wiki", "1.0.0")
+    shutil.copytree(charts.DIRECTORY / "wiki", "wiki")
+    lab.build(designs.design(OTHER + 'addon wiki { chart = "./wiki" }'))
+    install()
+    assert "  change " not in install("--plan")
+
+    backup = claim("wiki")
+    backup["metadata"]["labels"] = {"app.kubernetes.io/instance": "wiki"}
+    api.apply(backup)
+    kubectl("create secret generic wiki-password -n wiki --field-manager=Terraform")
+
+    says(lab.roll_out(designs.design(OTHER), code=1), "PersistentVolumeClaim wiki/theirs", "Secret wiki/wiki-password")
+    assert exists("pvc", "theirs", "wiki")
 
 
 def test_deleted_queue():

@@ -128,7 +128,7 @@ def roll_out(text, code=0):
     # No operator runs, so ready.sh could not succeed.
     script = aic("rollout", "deployed", "build", "--script")
     Path("rollout.sh").write_text(script.replace("sh install/ready.sh", "true"))
-    return run("sh", "rollout.sh", "--yes", code=code)
+    return run("sh", "-c", "yes | sh rollout.sh --yes", code=code)
 
 
 def key(item):

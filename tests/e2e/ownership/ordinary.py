@@ -1,6 +1,9 @@
 """Work that the plan must never stop."""
 
+import json
+import os
 import shutil
+from pathlib import Path
 
 import designs
 import lab
@@ -59,6 +62,19 @@ def test_interrupted():
 
     install()
     assert lab.exists("deployment", "api", "shop")
+
+
+def test_manifest():
+    data = {"large": "x" * 200_000, "lines": "a\n\tb\n", "number": "007", "text": 'é "\\ 日本'}
+    Path("own.yaml").write_text(json.dumps(api.new("v1", "ConfigMap", "own", data=data)))
+    lab.build(designs.design('workload own : manifest { file = "own.yaml" }'))
+    lab.start()
+
+    # A login shell exports this variable.
+    os.environ["_"] = "/bin/sh"
+    install()
+    install()
+    assert [item["data"] for item in api.items("v1", "ConfigMap") if item["metadata"]["name"] == "own"] == [data]
 
 
 def test_full_quota():

@@ -20,6 +20,10 @@
 # shellcheck disable=SC2034 # The other scripts read the variables.
 
 set -f
+
+# `read` puts whole objects into this variable, which are too large for the environment.
+unset _
+
 tab=$(printf '\t')
 mark=aic.local/design
 adoption=aic.local/adopted

@@ -146,6 +146,20 @@ is_earlier_release() {
   grep -Eq "$tab(ours|adopted)\$" "$work/objects" && [ "${planned_values##*values: }" != '{}' ]
 }
 
+is_release_current() {
+  grep -qx 'STATUS: deployed' "$work/metadata" && same_values "$namespace" "$name" || return
+  if [ "$repository" != - ]; then
+    grep -qxF "VERSION: $version" "$work/metadata"
+    return
+  fi
+
+  # A local chart can change without a new version.
+  deployed=$(helm get manifest "$name" --namespace "$namespace" </dev/null) || exit
+  planned=$(helm template "$name" "$here/$chart" --namespace "$namespace" --values "$here/$name/values.yaml" \
+    --no-hooks --is-upgrade 2>/dev/null </dev/null) || return
+  [ "$deployed" = "$planned" ]
+}
+
 # Appends a row for each release to `objects`. Its content says whether the release changes.
 read_releases() {
   while IFS=$tab read -r form name namespace chart repository version _; do
@@ -158,10 +172,7 @@ read_releases() {
       *)
         helm get metadata "$name" --namespace "$namespace" >"$work/metadata" </dev/null
         if [ "$state" = foreign ] && is_earlier_release; then state=earlier; fi
-        if grep -qxF "VERSION: $version" "$work/metadata" && grep -qx 'STATUS: deployed' "$work/metadata" &&
-          [ "$repository" != - ] && same_values "$namespace" "$name"; then
-          content=unchanged
-        fi
+        if is_release_current; then content=unchanged; fi
         ;;
     esac
     printf '%s\tRelease %s\trelease\t%s\t%s\t-\t%s\t-\t-\t-\t%s\t%s\t%s\n' \
@@ -203,13 +214,19 @@ choose_marks() {
   keep objects '$13 ~ /^(foreign|other)$/ && is_among($1, ENVIRON["adopt"]) { $13 = "taken" } { print }'
 }
 
+# The word `namespaces` covers only the namespaces of workloads and queues.
+advice_for_namespace() {
+  name=$1 table '$1 == "release" && $3 == ENVIRON["name"] { text = $9 == "-" ? "Give the add-on another namespace" : "Add `" $9 "` to `existing`"; exit }
+    END { print (text == "" ? "Add `namespaces` to `existing`" : text) }' "$work/units"
+}
+
 report_owners() {
   table '$13 ~ /^(foreign|other)$/ || $13 == "unreadable" && !is_job($2) || $13 == "taken" && $3 == "namespace" {
     print $13, short($1), $2, $3, $4, $7, $12 }' "$work/objects" >"$work/collisions"
 
   while IFS=$tab read -r state key title type namespace owner unit; do
     instead=$(unit=$unit table '$2 == ENVIRON["unit"] && $9 != "-" { print "Add `" $9 "` to `existing`" }' "$work/units")
-    [ "$type" != namespace ] || instead='Add `namespaces` to `existing`'
+    [ "$type" != namespace ] || instead=$(advice_for_namespace "${key#*/}")
     [ "$unit" != kubernetes/workloads ] || instead='Rename the workload'
     advice="${instead:-Change the design}, or take it over with --adopt $key."
 
@@ -330,7 +347,8 @@ summarize() {
 print_plan() {
   table '$13 ~ /^(absent|unreadable)$/' "$work/changes" >"$work/created"
   table '$13 !~ /^(absent|unreadable)$/' "$work/changes" >"$work/changed"
-  table 'BEGIN { load("changes", changes) } !($1 in changes)' "$work/objects" >"$work/unchanged"
+  table 'BEGIN { load("changes", changes); while ((getline line <path("marks")) > 0) marked[cell(line, 6)] = 1 }
+    !($1 in changes || $2 in marked)' "$work/objects" >"$work/unchanged"
   table '$5 != "-"' "$work/marks" >"$work/adopted"
   table '$5 == "-"' "$work/marks" >"$work/renamed"
 
@@ -342,7 +360,12 @@ print_plan() {
   ! grep -q "^nodes$tab" "$work/units" || echo '  label      the nodes in kubernetes/nodes'
 
   untried=$(cat "$work/untried-objects" "$work/untried-pods" | table '!seen[$1]++ { count++ } END { print count + 0 }')
-  [ "$untried" = 0 ] || unchecked "The dry runs of $untried objects or their pods, which need an earlier step. install.sh runs each as soon as it can."
+  later=' install.sh runs each as soon as it can.'
+  if grep -q "${tab}controller$tab" "$work/units"; then
+    later=''
+    note 'install.sh installs only the namespaces, the node labels and the pod network. The GitOps controller applies the rest.'
+  fi
+  [ "$untried" = 0 ] || unchecked "The dry runs of $untried objects or their pods, which need an earlier step.$later"
   print_list 'Notes:' notes
   print_list 'Not checked:' unchecked
 }
@@ -373,6 +396,7 @@ plan() {
   find_pending
   try_objects
   find_changes
+  find_conflicts
   report_needs
   check_other_rights
 

@@ -20,6 +20,18 @@ fail() {
   exit 1
 }
 
+# The tests delete objects in their namespace, so it must not be somebody else's.
+use_namespace() {
+  design=$(sed -n 's|^ *aic.local/design: ||p' "$here/namespace.yaml" | tr -d "\"'")
+  owner=$(kubectl get namespace aic-acceptance --ignore-not-found \
+    -o 'jsonpath={.kind}:{.metadata.labels.aic\.local/design}:{.metadata.labels.app\.kubernetes\.io/managed-by}')
+
+  case $owner in
+    '' | Namespace::aic | "Namespace:$design:"*) kubectl apply --server-side -f "$here/namespace.yaml" ;;
+    *) fail "the namespace aic-acceptance does not belong to the design $design" ;;
+  esac
+}
+
 # tally FILE STATUS: notes a result of the current stage.
 tally() {
   echo "$2" >>"$results/.statuses"
@@ -51,7 +63,7 @@ start_pods() {
   [ "$kind" != "$1" ] || return 0
   stop_pods
   kind=$1
-  kubectl apply --server-side -f "$here/namespace.yaml"
+  use_namespace
   trap stop_pods EXIT
   trap 'exit 130' INT TERM
   k apply --server-side -f "$here/$kind"
@@ -260,7 +272,7 @@ stage_burn_in() {
 }
 
 smoke() {
-  kubectl apply --server-side -f "$here/namespace.yaml"
+  use_namespace
   k delete --ignore-not-found -f "$here/smoke.yaml"
   k create -f "$here/smoke.yaml"
 

@@ -2,7 +2,8 @@
 # Finds what a deletion would take with it. owned.sh and uninstall.sh source this file.
 #
 # In a table of origins, the content has these words: the UID, the deletion time, the UID,
-# apiVersion, kind and name of the owner, the Helm release, the certificate, and the original.
+# apiVersion, kind and name of the owner, the Helm release, the certificate, the original, and the
+# instance label.
 # shellcheck disable=SC2016 # The awk programs have their own variables.
 # shellcheck disable=SC2154 # survey.sh sets the variables.
 
@@ -28,13 +29,19 @@ drop_created() {
         $3 == "configmap" && $5 ~ /^(kube-root-ca|openshift-service-ca)\.crt$/ ||
         $3 ~ /^rolebinding/ && $5 ~ /^system:/ && $10 !~ tools
     }
-    # An operator names its certificates and settings after its release, and a StatefulSet its volumes after itself.
-    function is_named_after_creator(    words, i, name) {
+    # Anybody can copy a name or a label, so these count only if no other program has written the object.
+    function is_only_from_controllers() { return $10 ~ /^,([A-Za-z]+:(helm|helm-controller|kube-controller-manager|kube-scheduler|k3s|csi-[a-z]+),)+$/ }
+    function is_named_after_creator(    words, i, name, is_release) {
       for (i = split(ENVIRON["creators"], words, " "); i > 0; i--) {
         name = words[i]; sub(/.*\//, "", name)
-        if (words[i] == "release/" $4 "/" name && $3 ~ /^(secret|configmap)$/ && index($5, "sh.helm.release.v1." name ".v") == 1) return 1
-        if ($10 ~ tools) continue
-        if (words[i] == "release/" $4 "/" name && $3 ~ /^(secret|configmap)$/ && index($5, name "-") == 1) return 1
+        is_release = words[i] == "release/" $4 "/" name
+        if (is_release && $3 ~ /^(secret|configmap)$/ && index($5, "sh.helm.release.v1." name ".v") == 1) return 1
+
+        # An operator generates the certificate of its webhook.
+        if (is_release && $3 == "secret" && index($5, name "-") == 1 && $5 ~ /webhook|admission/ && $10 !~ tools) return 1
+
+        if (!is_only_from_controllers()) continue
+        if (is_release && origin[10] == name) return 1
         if (short(words[i]) == "statefulset/" $4 "/" name && $3 == "persistentvolumeclaim" && $5 ~ ("-" name "-[0-9]+$")) return 1
       }
     }

@@ -7,7 +7,7 @@
 # shellcheck disable=SC2016 # The awk programs have their own variables.
 # shellcheck disable=SC2154 # survey.sh and plan.sh set the variables.
 
-# submit apply|create TABLE: appends the accepted objects to the table `accepted`, and the server's
+# submit apply|share|create|pods TABLE: appends the accepted objects to the table `accepted`, and the server's
 # warnings to `warnings`. The table `refused` gets the key and the reason of each other object.
 submit() {
   [ -s "$work/$2" ] || return 0
@@ -26,6 +26,7 @@ submit_together() {
   documents "$2" >"$work/documents" || exit
   case $1 in
     apply) set -- apply --server-side --force-conflicts ;;
+    share) set -- apply --server-side ;;
     create) set -- create ;;
     pods) set -- create --validate=false ;;
   esac
@@ -147,6 +148,28 @@ judge_object() {
     *) if has_pending_addon; then return 1; fi ;;
   esac
   judge dry-run "$key" "$title" "$2"
+}
+
+# Somebody may have changed a field of our object, which then belongs to them.
+find_conflicts() {
+  table '$7 == "script" && $8 != "force" { print $2 }' "$work/units" >"$work/sharing"
+  table 'BEGIN { load("accepted", accepted); load("sharing", sharing) }
+    $1 in accepted && $12 in sharing && $13 ~ /^(ours|renamed|earlier|adopted)$/' "$work/changes" >"$work/to-share"
+  : >"$work/refused"
+  submit share to-share
+
+  while IFS=$tab read -r key reason; do
+    fields "$(key=$key table '$1 == ENVIRON["key"]' "$work/to-share")"
+    conflicts=${reason%%Please review*}
+
+    # replicas.sh takes this field from an autoscaler.
+    case $conflicts in *' 1 conflict'*.spec.replicas*) if [ -e "$here/replicas.sh" ]; then continue; fi ;; esac
+    text="Somebody else has changed $title: ${conflicts#*: }"
+    advice="Make the same change in the design, or overwrite it with: sh install/owned.sh apply $unit --new-jobs --force-conflicts"
+
+    # install.sh applies every object, but a rollout may leave this one alone.
+    if [ -n "${AIC_PLAN:-}" ]; then problem dry-run "$key" "$text" "$advice"; else note "$text $advice"; fi
+  done <"$work/refused"
 }
 
 # Pods

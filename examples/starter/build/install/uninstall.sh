@@ -38,7 +38,7 @@ read_installation() {
   done <"$work/units"
 
   table 'BEGIN { while ((getline line <path("units")) > 0) position[cell(line, 2)] = ++count }
-    $13 != "absent" { print position[$12], NR, $0 }' "$work/objects" >"$work/unsorted"
+    $13 != "absent" && !($13 == "unreadable" && $12 ~ /^acceptance\//) { print position[$12], NR, $0 }' "$work/objects" >"$work/unsorted"
   sort -k 1,1n -k 2,2n "$work/unsorted" | cut -f 3- >"$work/objects"
 
   creators=$(table '$13 == "ours" && $3 ~ /^(release|statefulset.apps|certificate.cert-manager.io)$/ { printf "%s ", $1 }' "$work/objects")

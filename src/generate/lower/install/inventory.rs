@@ -122,8 +122,10 @@ pub(super) fn lower(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
     let rest = if c.design.cluster.gitops.controlled() { CONTROLLER } else { SCRIPT };
     for step in order.infrastructure_steps() {
         match step {
-            Step::Apply(Folder::Namespaces) => entries.push(directory(Folder::Namespaces, SCRIPT)),
-            Step::Apply(folder) => entries.push(directory(folder, rest)),
+            Step::Apply(Folder::Namespaces) => {
+                entries.push(directory(order, Folder::Namespaces, SCRIPT));
+            }
+            Step::Apply(folder) => entries.push(directory(order, folder, rest)),
             Step::LabelNodes => entries.push(Entry::new("nodes", "kubernetes/nodes", SCRIPT)),
             Step::Catalog => {
                 for directory in order.catalog_directories() {
@@ -143,7 +145,7 @@ pub(super) fn lower(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
         }
     }
     if order.has(Folder::Workloads) {
-        entries.push(directory(Folder::Workloads, rest));
+        entries.push(directory(order, Folder::Workloads, rest));
     }
     for path in CONTROLLER_FILES.into_iter().filter(|path| artifacts.files.contains_key(*path)) {
         entries.push(Entry::new("file", path, CONTROLLER));
@@ -152,8 +154,12 @@ pub(super) fn lower(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
     artifacts.text(PATH, write(entries));
 }
 
-fn directory(folder: Folder, installer: &str) -> Entry {
-    Entry::new("directory", &format!("kubernetes/{folder}"), installer)
+fn directory(order: &Order, folder: Folder, installer: &str) -> Entry {
+    let mut entry = Entry::new("directory", &format!("kubernetes/{folder}"), installer);
+    if !order.folders[&folder].apply_options.is_empty() {
+        entry.role = "force".into();
+    }
+    entry
 }
 
 fn write(entries: Vec<Entry>) -> String {
