@@ -26,6 +26,7 @@ case $call in
 
   # Leases and certificates
   *'get namespace kube-system'*) echo 0123abcd-0000 ;;
+  *'get namespace aic-acceptance'*) ;;
   *'get lease aic-backup'*) ;;
   *'get lease aic-renewal'*renewTime*) ! is lock || cat /world/lock ;;
   *'get lease aic-renewal'*) say_if lock a ;;
