@@ -124,26 +124,27 @@ impl Rollout<'_> {
 
     /// Skips the checks that would fail only until a step of this rollout has run.
     pub(super) fn plan_command(&self) -> String {
-        let mut skipped = Vec::new();
+        let mut command = "sh install/plan.sh".to_owned();
         let frees_names = [Folder::Network, Folder::Workloads]
             .into_iter()
             .any(|folder| !self.displaced(folder).is_empty());
 
         if frees_names || !self.changes(&[Stage::Upgrade]).is_empty() {
-            skipped.push("dry-run".to_owned());
-        }
-        for change in self.changes(&[Stage::Objects, Stage::Workloads]) {
-            if matches!(change.impact, Impact::Recreate | Impact::JobRestart) && !is_renamed(change)
-            {
-                skipped.extend(change.id().map(|id| format!("dry-run:{}", key(id))));
-            }
+            command += " --skip dry-run";
         }
         if self.after.hosts.len() > self.before.hosts.len() || !self.joining.is_empty() {
-            skipped.push("nodes".to_owned());
+            command += " --skip nodes";
         }
 
-        let options = skipped.iter().map(|check| format!(" --skip {}", shell_word(check)));
-        format!("sh install/plan.sh{}", String::from_iter(options))
+        for change in self.changes(&[Stage::Objects, Stage::Workloads]) {
+            if matches!(change.impact, Impact::Recreate | Impact::JobRestart)
+                && !is_renamed(change)
+                && let Some(id) = change.id()
+            {
+                command += &format!(" --recreate {}", shell_word(&key(id)));
+            }
+        }
+        command
     }
 
     /// What the plan cannot find or recognize in the new bundle.

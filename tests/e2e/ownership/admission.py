@@ -12,8 +12,8 @@ from kit.runner import sh
 ADMISSION = "admissionregistration.k8s.io/v1"
 
 
-def site_policy():
-    rules = [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}]
+def site_policy(group="", resource="pods"):
+    rules = [{"apiGroups": [group], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": [resource]}]
     validations = [{"expression": "'cost-center' in object.metadata.labels", "message": "a pod needs a cost center"}]
     spec = {"matchConstraints": {"resourceRules": rules}, "validations": validations}
     return [
@@ -73,6 +73,31 @@ def test_refusals(is_tenant):
     time.sleep(2)
     lab.run("build/install/install.sh", "--yes")
     assert [pod["spec"].get("nodeName") for pod in api.items("v1", "Pod")] in (["a-0"], ["a-1"])
+
+
+def test_recreated():
+    """A rollout must not delete a job whose replacement the cluster refuses."""
+    lab.build(designs.design(designs.JOB))
+    lab.start()
+    install()
+
+    def images():
+        return [job["spec"]["template"]["spec"]["containers"][0]["image"] for job in api.items("batch/v1", "Job")]
+
+    policy = site_policy("batch", "jobs")
+    for item in policy:
+        api.apply(item)
+    time.sleep(2)
+    says(
+        lab.roll_out(designs.design(designs.JOB.replace("job:1", "job:2")), code=1), "The cluster refuses Job team/run"
+    )
+    assert images() == ["example.com/job:1"]
+
+    for item in policy:
+        api.delete(item)
+    time.sleep(2)
+    lab.run("sh", "rollout.sh", "--yes")
+    assert images() == ["example.com/job:2"]
 
 
 def test_needs():

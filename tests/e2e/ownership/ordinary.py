@@ -77,6 +77,15 @@ def test_manifest():
     assert [item["data"] for item in api.items("v1", "ConfigMap") if item["metadata"]["name"] == "own"] == [data]
 
 
+def test_volcano():
+    """Volcano's controller, and not the pod template, names the queue."""
+    job = designs.QUEUE.replace("queue = research,", "queue = research, form = volcano,")
+    lab.build(designs.design(job).replace("kueue", "volcano"))
+    lab.start()
+    install()
+    assert api.items("batch.volcano.sh/v1alpha1", "Job")
+
+
 def test_full_quota():
     lab.build(designs.design(designs.JOB, designs.TENANT))
     lab.start()

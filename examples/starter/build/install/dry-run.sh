@@ -108,11 +108,18 @@ report_unserved() {
     "Install its operator, or correct \`kubernetes\` and \`existing\` in the design."
 }
 
+is_recreated() {
+  [ -n "$recreated" ] || return
+  key=$key table 'BEGIN { exit !is_among(ENVIRON["key"], ENVIRON["recreated"]) }'
+}
+
 # Server-side apply needs the right to patch. A user who lacks it can still create a new object.
 choose_request() {
   fields "$1"
   resource=$(resource_of "$type")
-  if [ "$state" = unreadable ] || ! may patch "$resource" "$namespace"; then
+  if is_recreated; then state=absent; fi
+
+  if [ "$state" = unreadable ] || is_recreated || ! may patch "$resource" "$namespace"; then
     case $state in
       absent | unreadable) request=create ;;
       *) request='' missing_right=change ;;
@@ -135,6 +142,10 @@ choose_request() {
 
 judge_object() {
   fields "$1"
+
+  # The API server reports a name or a port in use only after admission has accepted the object.
+  case $2 in *'already exists'* | *'already allocated'*) if is_recreated; then return; fi ;; esac
+
   case $state:$2 in
     unreadable:*'already exists'*)
       unchecked "The owner of $title, which exists and stays as it is."
@@ -186,7 +197,12 @@ read_pods() {
   kubectl label --local --overwrite -f "$work/documents" "$mark=$design" "$(output pods)" >"$work/rows" </dev/null
   identify <"$work/rows" >"$work/templates"
   table 'BEGIN { load("owners", owners) }
-    $1 != "pod" { owner = $1 OFS $2 OFS $3 OFS $4; claims = $11; unit = cell(owners[$1], 12); next }
+    $1 != "pod" { key = $1; owner = $1 OFS $2 OFS $3 OFS $4; claims = $11; unit = cell(owners[key], 12); next }
+
+    # Kueue adds a gate to the pods of a queued workload, and admission policies look for it.
+    index(owners[key], "kueue.x-k8s.io/queue-name\":") && !index($7, "\"schedulingGates\"") {
+      $7 = $7 "schedulingGates: [{name: \"kueue.x-k8s.io/topology\"}],"
+    }
     { print owner, $2, $3, $4, $5, claims $6, $7, unit }' "$work/templates" >"$work/untried-pods"
 }
 
@@ -263,6 +279,15 @@ judge_refused_pod() {
     kind_of($2) ~ /^ValidatingAdmissionPolicy/ && $13 != "absent" { found = 1 }
     END { exit !found }' "$work/pending"; then
     return 1
+  fi
+
+  # The generated policies have judged the workload, and expect the fields that its controller adds.
+  if [ "$type" != pod ] && reason=$reason table '
+    kind_of($2) == "ValidatingAdmissionPolicy" && $12 != "kubernetes/workloads" &&
+      index(ENVIRON["reason"], "Policy \047" $5 "\047") { found = 1 }
+    END { exit !found }' "$work/objects"; then
+    unchecked "The exact pods of $title, because their controller adds the queue."
+    return
   fi
 
   judge pods "$key" "a pod of $title" "$(printf '%s' "$reason" | sed 's/^[^:]* is \(forbidden\): //')"

@@ -9,6 +9,7 @@
 #   --gpu-test           Include the objects of the GPU test.
 #   --mark               If the plan passes, mark the adopted objects and those of the former name.
 #   --renamed-from NAME  The design had this name.
+#   --recreate OBJECT    A later step deletes this object, so try its creation instead of its update.
 #   --earlier OBJECT     The deployed revision has this object or release, which aic 0.7 left without a mark.
 # AIC_ADOPT and AIC_SKIP_CHECKS can list further values of --adopt and --skip.
 # shellcheck disable=SC2016 # The awk programs have their own variables.
@@ -22,21 +23,22 @@ set -eu
 
 usage() {
   [ $# = 0 ] || echo "plan.sh: $*" >&2
-  sed -n '5,13s/^# //p' "$0" >&2
+  sed -n '5,14s/^# //p' "$0" >&2
   exit 2
 }
 
 # install.sh keeps the tables in AIC_PLAN, and continues with `--before UNIT` and `--mark-only`.
-adopt=${AIC_ADOPT:-} skip=${AIC_SKIP_CHECKS:-} earlier='' left_out=installer/test marks='' step=''
+adopt=${AIC_ADOPT:-} skip=${AIC_SKIP_CHECKS:-} earlier='' recreated='' left_out=installer/test marks='' step=''
 while [ $# -gt 0 ]; do
   case $1 in
-    --adopt | --skip | --renamed-from | --earlier | --before) [ $# -gt 1 ] || usage "$1 needs a value" ;;
+    --adopt | --skip | --renamed-from | --earlier | --recreate | --before) [ $# -gt 1 ] || usage "$1 needs a value" ;;
   esac
   case $1 in
     --adopt) adopt="$adopt $2" && shift ;;
     --skip) skip="$skip $2" && shift ;;
     --renamed-from) former_name=$2 && shift ;;
     --earlier) earlier="$earlier $2" && shift ;;
+    --recreate) recreated="$recreated $2" && shift ;;
     --before) step=$2 && shift ;;
     --no-workloads) left_out="$left_out kubernetes/workloads" ;;
     --gpu-test) left_out=${left_out#installer/test} ;;
@@ -48,7 +50,7 @@ while [ $# -gt 0 ]; do
 done
 
 adopt=$(printf '%s' "$adopt" | tr ',\n' '  ') skip=$(printf '%s' "$skip" | tr ',\n' '  ')
-export adopt earlier left_out
+export adopt earlier recreated left_out
 for check in $skip; do
   case ${check%%:*} in
     rights | needs | nodes | dry-run | pods) ;;
@@ -316,7 +318,7 @@ find_changes() {
   table 'BEGIN { load("accepted", accepted); load("live", live) }
     $13 ~ /^(absent|unreadable)$/ { print; next }
     $3 == "release" { if ($11 == "changed") print; next }
-    is_job($2) && !is_among("dry-run:" short($1), ENVIRON["skip"]) { next }
+    is_job($2) && !is_among($1, ENVIRON["recreated"]) { next }
     !($1 in accepted) || cell(accepted[$1], 11) != cell(live[$1], 11)' "$work/objects" >"$work/changes"
 }
 
@@ -388,9 +390,9 @@ plan() {
   spare_neighbors
 
   # An existing job is never applied again.
-  table '$3 != "release" && (!is_job($2) || $13 ~ /^(absent|unreadable)$/)' "$work/objects" >"$work/untried-objects"
+  table '$3 != "release" && (!is_job($2) || $13 ~ /^(absent|unreadable)$/ || is_among($1, ENVIRON["recreated"]))' \
+    "$work/objects" >"$work/untried-objects"
   table '$13 == "absent" || $3 == "release" && $11 == "changed"' "$work/objects" >"$work/changes"
-  export skip
 
   check_needs
   find_pending
