@@ -79,7 +79,7 @@ def test_manifest():
 
 def test_volcano():
     """Volcano's controller, and not the pod template, names the queue."""
-    job = designs.QUEUE.replace("queue = research,", "queue = research, form = volcano,")
+    job = designs.QUEUE.replace("batch {", 'training { form = volcano, nodes = 2, command = ["torchrun", "t.py"],')
     lab.build(designs.design(job).replace("kueue", "volcano"))
     lab.start()
     install()
