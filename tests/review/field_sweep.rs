@@ -385,7 +385,7 @@ fn another_host_operating_system_is_reported() {
     let new = with_edits(&example("starter"), &[("distribution = kubeadm", "os = ubuntu_22_04")]);
     let comparison = diff(crate::common::bundle_of("starter"), &build_bundle(&checked(&new)));
     assert_eq!(comparison.worst(), Impact::Reboot);
-    assert!(rollout::steps(&comparison)[1].commands[1].contains("new operating system"));
+    assert!(rollout::steps(&comparison)[0].commands[1].contains("new operating system"));
 }
 
 fn steps_for(files: &StringMap, edit: (&str, &str)) -> Vec<rollout::Step> {
