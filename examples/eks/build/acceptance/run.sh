@@ -22,7 +22,7 @@ fail() {
 
 # The tests delete objects in their namespace, so it must not be somebody else's.
 use_namespace() {
-  design=$(sed -n 's|^ *aic.local/design: ||p' "$here/namespace.yaml" | tr -d "\"'")
+  design=$(sed -n -e "s/[\"']//g" -e 's|^ *aic.local/design: ||p' "$here/namespace.yaml")
   owner=$(kubectl get namespace aic-acceptance --ignore-not-found \
     -o 'jsonpath={.kind}:{.metadata.labels.aic\.local/design}:{.metadata.labels.app\.kubernetes\.io/managed-by}')
 
