@@ -86,7 +86,7 @@ impl Name {
 struct Users {
     keys: BTreeSet<String>,
     has_workload: bool,
-    /// Whether the design says that the cluster has the object.
+    /// Whether the design declares that the cluster has the object.
     is_declared: bool,
 }
 
