@@ -28,10 +28,22 @@ def new(kind, name, **fields):
     return {"apiVersion": "v1", "kind": kind, "metadata": {"name": name}, **fields}
 
 
-def start(options="", manager="", controllers="*,-node-lifecycle-controller"):
-    def daemon(command):
-        subprocess.Popen(command.split(), cwd="/var/tmp", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+def daemon(command):
+    subprocess.Popen(command.split(), cwd="/var/tmp", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
+
+def start_api_server(context, options):
+    daemon(
+        "kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --cert-dir=. "
+        "--token-auth-file=tokens --service-account-key-file=key --service-account-signing-key-file=key --service-account-issuer=test "
+        "--authorization-mode=RBAC --allow-privileged --endpoint-reconciler-type=none --disable-admission-plugins=TaintNodesByCondition "
+        + options
+    )
+    probe = f"get --raw /readyz --context={context}"
+    assert wait(lambda: kubectl(probe, codes=(0, 1)) == "ok", 120), "the API server did not start"
+
+
+def start(options="", manager="", controllers="*,-node-lifecycle-controller"):
     token, config = os.urandom(16).hex(), os.environ["KUBECONFIG"]
     Path("/var/tmp/tokens").write_text(f"{token},admin,1,system:masters\n")
     sh("openssl", "genrsa", "-out", "/var/tmp/key", "2048")
@@ -40,19 +52,20 @@ def start(options="", manager="", controllers="*,-node-lifecycle-controller"):
     kubectl("config set-context test --cluster=test --user=admin")
     kubectl("config use-context test")
     daemon("etcd --unsafe-no-fsync")
-    daemon(
-        "kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --cert-dir=. "
-        "--token-auth-file=tokens --service-account-key-file=key --service-account-signing-key-file=key --service-account-issuer=test "
-        "--authorization-mode=RBAC --allow-privileged --endpoint-reconciler-type=none --disable-admission-plugins=TaintNodesByCondition "
-        + options
-    )
-    assert wait(lambda: kubectl("get --raw /readyz", codes=(0, 1)) == "ok", 120), "the API server did not start"
+    start_api_server("test", options)
     common = f"--kubeconfig={config} --leader-elect=false --secure-port=0 --kube-api-qps=500"
     daemon(f"kube-controller-manager {common} --controllers={controllers} {manager}")
     daemon(f"kube-scheduler {common}")
     assert wait(lambda: kubectl("get serviceaccount default --ignore-not-found")), (
         "the controller manager did not start"
     )
+
+
+def start_second(context):
+    """Adds a cluster that has only an API server. The current context does not change."""
+    kubectl(f"config set-cluster {context} --server=https://127.0.0.1:6444 --insecure-skip-tls-verify")
+    kubectl(f"config set-context {context} --cluster={context} --user=admin")
+    start_api_server(context, f"--secure-port=6444 --etcd-prefix=/{context}")
 
 
 def plural_of(kind):

@@ -1,11 +1,12 @@
 #!/bin/sh
 # Runs the real Helm, but takes each remote chart from /var/tmp/charts. A chart that is not there is empty.
-# The file CHART.yaml in that directory has additional values.
+# In that directory, CHART-VERSION has another version of a chart, and CHART.yaml has additional values.
 set -eu
 
 local_chart() {
   name=${1##*/}
   chart=/var/tmp/charts/${name%:*}
+  [ ! -d "$chart-$version" ] || chart=$chart-$version
   [ -d "$chart" ] || chart=/var/tmp/charts/empty
 }
 
@@ -17,19 +18,27 @@ pull() {
   cp -r "$chart" "$2"
 }
 
+# Finds the version, and removes the option --repo with its value.
+version='' previous=''
+for argument; do
+  shift
+  [ "$previous" != --version ] || version=$argument
+  [ "$previous" = --repo ] || [ "$argument" = --repo ] || set -- "$@" "$argument"
+  previous=$argument
+done
+
 case "$1 ${2:-}" in
   'repo '*) exit ;;
   'pull '*) pull "$@"; exit ;;
-  'upgrade --install') command='upgrade --install' && shift 2 ;;
-  'template '[!-]*) command=template && shift ;;
+  'upgrade --install') command="upgrade --install $3" && shift 3 ;;
+  'template '[!-]* | 'show '*) command="$1 $2" && shift 2 ;;
   *) exec "$REAL_HELM" "$@" ;;
 esac
 
-release=$1 chart=$2
-shift 2
-[ "$1" != --repo ] || shift 2
+chart=$1
+shift
 [ -f "$chart/Chart.yaml" ] || local_chart "$chart"
-[ ! -f "$chart.yaml" ] || set -- "$@" --values "$chart.yaml"
+[ "${command%% *}" = show ] || [ ! -f "$chart.yaml" ] || set -- "$@" --values "$chart.yaml"
 
-# shellcheck disable=SC2086 # The command can have two words.
-exec "$REAL_HELM" $command "$release" "$chart" "$@"
+# shellcheck disable=SC2086 # The command has several words.
+exec "$REAL_HELM" $command "$chart" "$@"
