@@ -4,9 +4,20 @@ import functools
 
 import admission
 import collisions
+import contexts
+import delivery
+import differences
+import failed_reads
+import failures
 import hand_over
+import histories
+import jobset
+import labels
 import mlbatch
+import monitoring
 import ordinary
+import preferences
+import request_counts
 
 from kit.runner import main
 
@@ -28,6 +39,7 @@ main(
         "ordinary-jobs-only": ordinary.test_jobs_only,
         "ordinary-renamed": ordinary.test_renamed,
         "ordinary-upgrade": ordinary.test_upgrade,
+        "ordinary-upgrade-0.8": ordinary.test_upgrade_with_charts,
         "hand-over-namespace": hand_over.test_namespace,
         "hand-over-release": hand_over.test_release,
         "deleted-namespace": hand_over.test_deleted_namespace,
@@ -35,5 +47,41 @@ main(
         "edited-object": collisions.test_edited_object,
         "deleted-queue": hand_over.test_deleted_queue,
         "uninstall-data": hand_over.test_uninstall,
+        "neighbor-context-question": contexts.test_uninstall_question,
+        "neighbor-context-removal": contexts.test_uninstall_removal,
+        "neighbor-context-install": contexts.test_install,
+        "neighbor-context-rollout": contexts.test_rollout,
+        "neighbor-late-object": contexts.test_late_object,
+        "neighbor-monitoring-other-name": monitoring.test_other_name,
+        "neighbor-monitoring-crds": monitoring.test_foreign_definitions,
+        "neighbor-monitoring-object": monitoring.test_foreign_object,
+        "neighbor-monitoring-adopted-volume": monitoring.test_adopted_volume,
+        "neighbor-monitoring-adopted-storage": monitoring.test_adopted_storage,
+        "neighbor-monitoring-adopted-objects": monitoring.test_adopted_objects,
+        "neighbor-monitoring-upgraded-volume": monitoring.test_upgraded_volume,
+        "neighbor-jobset-in-use": jobset.test_in_use,
+        "neighbor-jobset-upgrade": jobset.test_definition_upgrade,
+        "neighbor-jobset-upgrade-0.8": jobset.test_unmarked_definition_upgrade,
+        "neighbor-jobset-scaled": jobset.test_scaled_operator,
+        "neighbor-jobset-reinstall": jobset.test_reinstallation,
+        "neighbor-label-queue": labels.test_queue,
+        "neighbor-label-uninstall": labels.test_copies_in_uninstall,
+        "neighbor-label-rollout": labels.test_copies_in_rollout,
+        "neighbor-kuberc-uninstall": preferences.test_uninstall,
+        "neighbor-kuberc-queue": preferences.test_queue_access,
+        "neighbor-plan-scaled": differences.test_scaled,
+        "neighbor-plan-edited-job": differences.test_edited_job,
+        "neighbor-plan-removed": differences.test_removed_workload,
+        "neighbor-read-html-apply": failed_reads.test_html_apply,
+        "neighbor-read-html-delete": failed_reads.test_html_delete,
+        "neighbor-read-stale-apply": failed_reads.test_stale_apply,
+        "neighbor-read-stale-delete": failed_reads.test_stale_delete,
+        "neighbor-read-aggregated": failed_reads.test_aggregated_api,
+        "neighbor-read-metrics": failed_reads.test_metrics_api,
+        "neighbor-argocd-rename": delivery.test_argocd_rename,
+        "neighbor-flux-releases": delivery.test_flux_releases,
     }
+    | histories.TESTS
+    | failures.TESTS
+    | request_counts.TESTS
 )

@@ -23,14 +23,8 @@ def claim(namespace):
     return api.new("v1", "PersistentVolumeClaim", "theirs", namespace, spec=spec)
 
 
-def start(text):
-    lab.build(text)
-    lab.start()
-    install()
-
-
 def test_namespace():
-    start(designs.design(designs.SERVICE))
+    lab.install_design(designs.design(designs.SERVICE))
     api.apply(claim("shop"))
 
     lab.roll_out(designs.design(designs.SERVICE, ["gpu_operator", "namespaces"]))
@@ -42,7 +36,7 @@ def test_namespace():
 
 
 def test_release():
-    start(designs.design(designs.JOB, []))
+    lab.install_design(designs.design(designs.JOB, []))
     sh("helm", "status", "gpu-operator", "-n", "gpu-operator")
 
     lab.roll_out(designs.design(designs.JOB))
@@ -51,10 +45,10 @@ def test_release():
 
 
 def test_deleted_namespace():
-    start(designs.design(designs.SERVICE + OTHER))
+    lab.install_design(designs.design(designs.SERVICE + OTHER))
     api.apply(claim("shop"))
 
-    says(lab.roll_out(designs.design(OTHER), code=1), "PersistentVolumeClaim shop/theirs")
+    says(lab.roll_out(designs.design(OTHER)), "PersistentVolumeClaim shop/theirs")
     assert exists("pvc", "theirs", "shop")
 
     api.delete(claim("shop"))
@@ -77,22 +71,24 @@ def test_deleted_addon():
     api.apply(backup)
     kubectl("create secret generic wiki-password -n wiki --field-manager=Terraform")
 
-    says(lab.roll_out(designs.design(OTHER), code=1), "PersistentVolumeClaim wiki/theirs", "Secret wiki/wiki-password")
+    says(lab.roll_out(designs.design(OTHER)), "PersistentVolumeClaim wiki/theirs", "Secret wiki/wiki-password")
     assert exists("pvc", "theirs", "wiki")
 
 
 def test_deleted_queue():
     other = "queue other { gpus = 1 }\n"
-    start(designs.design(designs.QUEUE + other))
+    lab.install_design(designs.design(designs.QUEUE + other))
     api.apply(api.new("v1", "ConfigMap", "theirs", "research"))
     kubectl("create job by-hand -n research --image=theirs")
+    kubectl("create job queued -n research --image=theirs")
+    kubectl("label job queued -n research kueue.x-k8s.io/queue-name=research")
     may_submit = "auth can-i create jobs -n research --as=user --as-group=research"
     assert kubectl(may_submit).strip() == "yes"
 
-    lab.roll_out(designs.design(other), code=1)
+    lab.roll_out(designs.design(other))
     assert exists("configmap", "theirs", "research")
     assert kubectl(may_submit, codes=(1,)).strip() == "no"
-    assert wait(lambda: not control_plane.items("jobs"))
+    assert wait(lambda: [job["metadata"]["name"] for job in control_plane.items("jobs")] == ["by-hand"])
 
 
 def test_uninstall():

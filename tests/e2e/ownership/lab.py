@@ -25,6 +25,9 @@ GROUPS = {
 }
 HANDLER = api.new("node.k8s.io/v1", "RuntimeClass", "nvidia", handler="nvidia")
 
+# The charts that get no stand-in.
+upstream_charts = set()
+
 
 def build(text=None, output="build"):
     if text:
@@ -72,7 +75,8 @@ def offer(bundle="build"):
         definitions = [item for item in definitions if item not in own]
 
         installs_handler |= name == "gpu-operator"
-        write_chart(name, release["version"], [HANDLER] if name == "gpu-operator" else [], own)
+        if name not in upstream_charts:
+            write_chart(name, release["version"], [HANDLER] if name == "gpu-operator" else [], own)
 
     control_plane.create_definitions(definitions)
     if not installs_handler:
@@ -97,16 +101,44 @@ def start(bundle="build"):
     threading.Thread(target=nodes.run_pods, daemon=True).start()
 
 
-def run(*command, code=0):
-    """Returns both output streams."""
+def log(command, output):
+    if os.environ.get("VERBOSE"):
+        print("$", *command, "\n" + output, flush=True)
+
+
+def attempt(*command):
+    """Returns the exit code and both output streams."""
     result = subprocess.run(
         command, text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False
     )
-    if os.environ.get("VERBOSE"):
-        print("$", *command, "\n" + result.stdout, flush=True)
+    log(command, result.stdout)
+    return result.returncode, result.stdout
 
-    assert result.returncode == code, f"{command} ended with {result.returncode}:\n{result.stdout[-5000:]}"
-    return result.stdout
+
+def run(*command, code=0):
+    """Returns both output streams."""
+    actual, output = attempt(*command)
+    assert actual == code, f"{command} ended with {actual}:\n{output[-5000:]}"
+    return output
+
+
+def confirm_after(action, *command):
+    """Answers each question with yes, after calling `action` with the output since the previous question."""
+    process = subprocess.Popen(
+        command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
+    )
+    output, answered = "", 0
+    while character := process.stdout.read(1):
+        output += character
+        if output.endswith("[y/N]"):
+            action(output[answered:])
+            answered = len(output)
+            print("y", file=process.stdin, flush=True)
+
+    log(command, output)
+    assert process.wait() == 0, f"{command} ended with {process.returncode}:\n{output[-5000:]}"
+    assert answered, f"{command} asked no question:\n{output}"
+    return output
 
 
 def install(*options, code=0, bundle="build"):
@@ -118,8 +150,15 @@ def uninstall():
     return run("build/install/install.sh", "--uninstall", "--yes")
 
 
-def roll_out(text, code=0):
-    """Changes the design, and runs the script that `aic rollout` prints."""
+def install_design(text):
+    """Starts a cluster that has this design."""
+    build(text)
+    start()
+    install()
+
+
+def write_rollout(text):
+    """Changes the design, and saves the script that `aic rollout` prints as rollout.sh."""
     shutil.rmtree("deployed", ignore_errors=True)
     shutil.copytree("build", "deployed")
 
@@ -129,6 +168,11 @@ def roll_out(text, code=0):
     # No operator runs, so ready.sh could not succeed.
     script = aic("rollout", "deployed", "build", "--script")
     Path("rollout.sh").write_text(script.replace("sh install/ready.sh", "true"))
+
+
+def roll_out(text, code=0):
+    """Changes the design, and runs its rollout."""
+    write_rollout(text)
     return run("sh", "-c", "yes | sh rollout.sh --yes", code=code)
 
 
@@ -159,6 +203,22 @@ def assert_unchanged(before, keys=None):
 def says(output, *phrases):
     for phrase in phrases:
         assert phrase in output, f"{phrase!r} is not in:\n{output}"
+
+
+def deletions(output):
+    """Returns the titles under the headings `Delete:` and `Remove:`."""
+    lists = re.findall(r"(?:Delete|Remove):\n((?: +.*\n)+)", output)
+    return {line.strip() for text in lists for line in text.splitlines()}
+
+
+def is_intact(item):
+    """Whether the object exists, and nobody has requested its deletion."""
+    stored = api.call("GET", api.url(item), codes=(200, 404))
+    return stored["kind"] != "Status" and "deletionTimestamp" not in stored["metadata"]
+
+
+def releases():
+    return set(sh("helm", "list", "-Aq").split())
 
 
 def exists(kind, name, namespace="default"):

@@ -8,9 +8,11 @@ from pathlib import Path
 import designs
 import lab
 from collisions import settle
+from hand_over import OTHER
 from lab import assert_unchanged, install, says, snapshot
 
 from kit import api, charts
+from kit.bundle import DESIGN
 from kit.namespaces import wait
 from kit.runner import REPOSITORY, sh
 
@@ -146,3 +148,34 @@ def test_upgrade():
     lab.uninstall()
     assert set(old) <= snapshot().keys()
     sh("helm", "status", "kueue", "-n", "kueue-system")
+
+
+def unpack_earlier_project():
+    """Writes a design, its lock file, and the bundle that aic 0.8.0 has built from them."""
+    sh("tar", "-xf", Path(__file__).with_name("project-0.8.0.tar.xz"))
+
+
+def test_upgrade_with_charts():
+    """The CRDs that Helm has installed for aic 0.8 have no mark."""
+    unpack_earlier_project()
+    lab.start()
+    empty = settle()
+    install()
+    installed, running = settle(), pods()
+    assert lab.releases() >= {"gpu-operator", "jobset", "kube-prometheus-stack", "kueue"}
+
+    lab.build(output="rebuilt")
+    assert not lab.deletions(install("--plan", bundle="rebuilt"))
+    assert_unchanged(installed)
+    assert pods() == running
+
+    # The rollout upgrades a chart, changes a workload, and deletes a namespace.
+    changed = DESIGN.read_text().replace('"0.11.1"', '"0.12.0"').replace("api:1", "api:2").replace(OTHER, "")
+    lab.roll_out(changed)
+    says(sh("helm", "list", "-n", "jobset-system"), "jobset-0.12.0")
+    says(json.dumps(snapshot()["deployment/shop/api"]), "api:2")
+    assert not lab.exists("namespace", "web")
+
+    lab.uninstall()
+    left = snapshot().keys() - empty.keys()
+    assert all(name.startswith(("customresourcedefinition/", "apiservice/")) for name in left), left

@@ -1,0 +1,98 @@
+"""The site already runs the upstream chart kube-prometheus-stack."""
+
+import designs
+import lab
+import upstream
+from collisions import settle
+from lab import assert_unchanged, install, says
+
+from kit import api, charts
+from kit.runner import sh
+
+CHART = "kube-prometheus-stack"
+OLD_CHART = f"{CHART}-87.21.0"
+CRD = "prometheuses.monitoring.coreos.com"
+ADOPT = ("--adopt", "namespace/monitoring", "--adopt", f"release/monitoring/{CHART}")
+
+
+def design(body=""):
+    return designs.design(body, settings="extras = [monitoring]", monitoring=True)
+
+
+def start(body=""):
+    lab.build(design(body))
+    upstream.start(CHART, OLD_CHART)
+
+
+def install_for_site(name, namespace, *options):
+    sh("helm", "install", name, charts.DIRECTORY / OLD_CHART, "-n", namespace, "--create-namespace", *options)
+
+
+def assert_stops(options, *titles):
+    before = settle()
+    output = install(*options, code=1)
+    assert_unchanged(before)
+
+    says(output, *titles)
+    return output
+
+
+def test_other_name():
+    start()
+    install_for_site("prometheus", "observability")
+
+    output = assert_stops([], "observability/prometheus")
+    says(output, "`prometheus`", "`existing`")
+
+
+def test_foreign_definitions():
+    """The site has installed the operator without Helm."""
+    start()
+    sh("kubectl", "create", "-f", charts.DIRECTORY / OLD_CHART / "charts/crds/crds")
+
+    assert_stops([], CRD)
+
+
+def test_foreign_object():
+    start()
+    api.apply(api.new("rbac.authorization.k8s.io/v1", "ClusterRole", f"{CHART}-operator"))
+
+    assert_stops([], f"ClusterRole {CHART}-operator")
+
+
+def test_adopted_volume():
+    start()
+    install_for_site(CHART, "monitoring", "--set", "grafana.persistence.enabled=true")
+
+    assert_stops(ADOPT, f"PersistentVolumeClaim monitoring/{CHART}-grafana")
+
+
+def test_adopted_storage():
+    """The operator creates the PVC of Prometheus, so the chart has only a template of it."""
+    start()
+    size = "prometheus.prometheusSpec.storageSpec.volumeClaimTemplate.spec.resources.requests.storage=500Gi"
+    install_for_site(CHART, "monitoring", "--set", size)
+
+    assert_stops(ADOPT, f"Prometheus monitoring/{CHART}-prometheus")
+
+
+def test_adopted_objects():
+    """The adoption deletes an Ingress and no volume, so the plan lists the Ingress and passes."""
+    start()
+    install_for_site(CHART, "monitoring", "--set", "grafana.ingress.enabled=true")
+    assert lab.exists("ingress", f"{CHART}-grafana", "monitoring")
+
+    says(install("--plan", *ADOPT), f"Ingress monitoring/{CHART}-grafana")
+    install(*ADOPT)
+    assert not lab.exists("ingress", f"{CHART}-grafana", "monitoring")
+
+
+def test_upgraded_volume():
+    start('addon kube_prometheus_stack { values { "grafana" { "persistence" { enabled = true } } } }')
+    install()
+    before = settle()
+    assert f"persistentvolumeclaim/monitoring/{CHART}-grafana" in before
+
+    output = lab.roll_out(design(), code=1)
+    assert_unchanged(before)
+    says(output, f"PersistentVolumeClaim monitoring/{CHART}-grafana")
