@@ -87,6 +87,7 @@ fn each_correction_has_an_upgrade_note() {
         include_str!("../../docs/upgrading/0.6.md"),
         include_str!("../../docs/upgrading/0.7.md"),
         include_str!("../../docs/upgrading/0.8.md"),
+        include_str!("../../docs/upgrading/0.9.md"),
     ]
     .concat();
     for Correction { heading, .. } in corrections() {

@@ -1,11 +1,11 @@
-//! The locked examples of the last three releases, and the bundles that those releases built.
+//! The locked examples of the last releases, and the bundles that those releases built.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use super::{Cache, StringMap};
 
-pub const RELEASES: [&str; 3] = ["0.5.0", "0.6.0", "0.7.0"];
+pub const RELEASES: [&str; 4] = ["0.5.0", "0.6.0", "0.7.0", "0.8.0"];
 
 pub fn designs(release: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(release)

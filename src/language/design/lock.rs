@@ -48,11 +48,13 @@ pub enum Defaults {
     Sixth = 6,
     /// The defaults of version 0.8.
     Seventh = 7,
+    /// The defaults of version 0.9.
+    Eighth = 8,
 }
 
 impl Defaults {
     /// The generation used for a design without a lock file.
-    pub const NEWEST: Self = Self::Seventh;
+    pub const NEWEST: Self = Self::Eighth;
 
     /// Returns the generation with the given number.
     pub fn of(number: u8) -> Option<Self> {
@@ -64,6 +66,7 @@ impl Defaults {
             Self::Fifth,
             Self::Sixth,
             Self::Seventh,
+            Self::Eighth,
         ]
         .into_iter()
         .find(|defaults| *defaults as u8 == number)
