@@ -32,6 +32,10 @@ impl Level {
 /// The version assumed for projects that set no minimum `aic` version.
 const FIRST_RELEASE: &str = "0.1.0";
 
+/// The first version whose warnings fail no test of an older project. Older warnings have always
+/// failed tests, which can rely on that.
+const FIRST_EXCUSED: &str = "0.8.0";
+
 /// Levels in the order in which they were set. The last match wins.
 #[derive(Clone, Debug, Default)]
 pub struct Levels {
@@ -65,6 +69,18 @@ impl Levels {
     fn is_newer(&self, since: &str) -> bool {
         Version::parse(since)
             > Version::minimum_of(self.min_version.as_deref().unwrap_or(FIRST_RELEASE))
+    }
+
+    /// Whether a diagnostic is a warning that the project's version of `aic` did not report yet. A
+    /// denied warning has become an error by then.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn excuses(&self, diagnostic: &Diagnostic) -> bool {
+        let of_rule = find(diagnostic.code).map(|rule| rule.since);
+        let is_new = |since: &str| {
+            self.is_newer(since) && Version::parse(since) >= Version::parse(FIRST_EXCUSED)
+        };
+        diagnostic.severity == Severity::Warning
+            && [diagnostic.since, of_rule].into_iter().flatten().any(is_new)
     }
 
     /// Appends levels that override the existing levels.

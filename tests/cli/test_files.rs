@@ -48,3 +48,26 @@ fn a_snapshot_of_a_failing_design_is_refused() {
     assert!(passes("tests/a.toml", case));
     assert!(!passes("tests/a.toml", &format!("{case}snapshot = true\n")));
 }
+
+#[test]
+fn a_warning_that_is_newer_than_the_project_fails_no_test() {
+    // AIC1423 came with version 0.8.0.
+    let design = DESIGN.replace(", extras = []", "");
+    let run = |settings: &str, expect: &str| {
+        let dir = directory(&[
+            ("aic.toml", &format!("[project]\n{settings}\n")),
+            ("cluster.aic", &design),
+            ("tests/old.toml", &format!("[[case]]\nname = \"old\"\nexpect = [{expect}]\n")),
+            ("tests/marked.aic", &design),
+        ]);
+        let (code, output, errors) = aic(dir.path(), &["test"]);
+        (code, output + &errors)
+    };
+
+    let (code, output) = run("aic = \">=0.7.0\"", "");
+    assert_eq!((code, output.matches("AIC1423").count()), (0, 2), "{output}");
+
+    assert_eq!(run("aic = \">=0.7.0\"", "\"AIC1423\"").0, 0);
+    assert_eq!(run("aic = \">=0.8.0\"", "").0, 1);
+    assert_eq!(run("aic = \">=0.7.0\"\n[lint]\ndeny = [\"AIC1423\"]", "").0, 1);
+}

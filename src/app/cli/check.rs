@@ -218,7 +218,7 @@ pub fn exit_code(compilations: &[(Target, Compilation)], common: &CompileArgs) -
     i32::from(compilations.iter().any(|(_, compilation)| fails(compilation, common)))
 }
 
-pub fn fails(c: &Compilation, common: &CompileArgs) -> bool {
+fn fails(c: &Compilation, common: &CompileArgs) -> bool {
     c.has_errors() || common.deny_warnings && c.count(Severity::Warning) > 0
 }
 

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::annotations::{Finding, in_repository, sarif_with_losses};
 use super::changes::Changes;
-use super::check::{all_sites, fails, parts, report, verdict};
+use super::check::{all_sites, parts, report, verdict};
 use super::diff::{is_known, refused_removal};
 use super::sides::{Allowance, Sides, split_allowed_impacts};
 use super::{CompileArgs, Format, build, options, print_json, print_line, test};
@@ -241,7 +241,9 @@ fn site_steps(
     allowed: &[Allowance],
     common: &CompileArgs,
 ) -> [Step; 2] {
-    let (entry, passes) = (&target.entry, !fails(c, common));
+    let is_denied = |d: &Diagnostic| d.severity == Severity::Warning && !target.levels.excuses(d);
+    let fails = c.has_errors() || common.deny_warnings && c.diagnostics.iter().any(is_denied);
+    let (entry, passes) = (&target.entry, !fails);
     let mut checks = Step::new(CHECKS, entry, Verdict::of(passes), verdict(c));
     let mut listed = Vec::from_iter(&c.diagnostics);
     let sides = Sides::since(&arguments.base, Some(target.disk.root.join(entry)));

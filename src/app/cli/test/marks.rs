@@ -1,10 +1,10 @@
 //! Compares diagnostics with the `//~ RULE` comments of a test design.
 
+use super::Mismatches;
 use crate::generate::Compilation;
 use crate::language::lang::codes::language_code;
 use crate::language::syntax::lexer::tokens;
 use crate::rules;
-use crate::support::base::Severity;
 use crate::support::base::names::nearest;
 
 /// One expected diagnostic.
@@ -21,8 +21,8 @@ pub(super) fn selector(word: &str) -> Result<String, String> {
     known.ok_or_else(|| format!("`{word}` is not a rule; run `aic explain` to list all rules"))
 }
 
-/// Returns the unexpected and the missing diagnostics. Unexpected advice is allowed.
-pub(super) fn check(c: &Compilation, design: &str) -> Vec<String> {
+/// Returns the unexpected and the missing diagnostics.
+pub(super) fn check<'a>(c: &'a Compilation, design: &str) -> Mismatches<'a> {
     let place = |file: &str, line| {
         if file == design { format!("line {line}") } else { format!("{file}:{line}") }
     };
@@ -43,6 +43,7 @@ pub(super) fn check(c: &Compilation, design: &str) -> Vec<String> {
         }
     }
 
+    let mut unexpected = Vec::new();
     for diagnostic in &c.diagnostics {
         let (file, line) = diagnostic.span().map_or((design, 0), |at| {
             (&c.sources.get(at.file).name, c.sources.position(at.file, at.start).line)
@@ -52,20 +53,17 @@ pub(super) fn check(c: &Compilation, design: &str) -> Vec<String> {
         };
         match marks.iter().position(expects) {
             Some(index) => drop(marks.remove(index)),
-            None if diagnostic.severity == Severity::Advice => {}
-            None => failures.push(format!(
-                "{}: {} {}",
-                place(file, line),
-                diagnostic.code,
-                diagnostic.message
-            )),
+            None => {
+                let (code, message) = (diagnostic.code, &diagnostic.message);
+                unexpected.push((diagnostic, format!("{}: {code} {message}", place(file, line))));
+            }
         }
     }
 
     for Mark { file, line, rule } in marks {
         failures.push(format!("{}: expected {rule}, but it was not reported", place(file, line)));
     }
-    failures
+    Mismatches { unexpected, others: failures }
 }
 
 /// The comments of a design with their line numbers.

@@ -44,6 +44,8 @@ pub struct Arguments {
 pub struct Outcome {
     pub name: String,
     pub failure: Option<String>,
+    /// The unexpected warnings that are too new to fail the test.
+    pub new_warnings: Vec<String>,
     elapsed: Duration,
 }
 
@@ -77,8 +79,9 @@ pub fn outcomes(
     let outcomes = parallel::each(&cases, 2, |case| {
         let site = sites.iter().find(|site| site.entry == case.design).unwrap_or(&sites[0]);
         let started = Instant::now();
-        let failure = run_case(case, site, accept, common).unwrap_or_else(Some);
-        Outcome { name: case.name.clone(), failure, elapsed: started.elapsed() }
+        let mut new_warnings = Vec::new();
+        let failure = run_case(case, site, accept, common, &mut new_warnings).unwrap_or_else(Some);
+        Outcome { name: case.name.clone(), failure, new_warnings, elapsed: started.elapsed() }
     });
     if let Some(file) = report.filter(|_| !cases.is_empty()) {
         disk::replace(file, &junit(&outcomes, started.elapsed()))?;
@@ -132,14 +135,16 @@ fn count_failed(outcomes: &[Outcome]) -> usize {
 
 fn print_outcome(outcome: &Outcome, quiet: bool) -> Result<(), String> {
     let name = &outcome.name;
-    match &outcome.failure {
-        None if quiet => Ok(()),
-        None => print_line(&format!("ok      {name}")).map(drop),
-        Some(failure) => {
-            let failure = failure.trim().replace('\n', "\n        ");
-            print_line(&format!("FAILED  {name}\n        {failure}")).map(drop)
-        }
+    let mut text = match &outcome.failure {
+        None if quiet => return Ok(()),
+        None => format!("ok      {name}"),
+        Some(failure) => format!("FAILED  {name}\n{}", failure.trim()),
+    };
+
+    for warning in &outcome.new_warnings {
+        text += &format!("\nnote: {warning} (newer than `project.aic`, so it fails no test)");
     }
+    print_line(&text.replace('\n', "\n        ")).map(drop)
 }
 
 /// Runs a case and returns its failure message, if any.
@@ -148,9 +153,20 @@ fn run_case(
     project: &Target,
     accept: bool,
     common: &CompileArgs,
+    new_warnings: &mut Vec<String>,
 ) -> Result<Option<String>, String> {
     let compilation = compile_case(case, project, common)?;
-    let mut failures = wrong_diagnostics(case, &compilation);
+    let Mismatches { unexpected, others } = wrong_diagnostics(case, &compilation);
+
+    let mut failures = Vec::new();
+    for (diagnostic, text) in unexpected {
+        if project.levels.excuses(diagnostic) {
+            new_warnings.push(text);
+        } else if diagnostic.severity != Severity::Advice {
+            failures.push(text);
+        }
+    }
+    failures.extend(others);
     failures.extend(failed_assertions(&case.row.assert, &compilation.answers));
     if case.row.snapshot().is_some() && compilation.has_errors() {
         failures.push(
@@ -191,7 +207,16 @@ fn compile_case(
     Ok(crate::generate::check(&project.disk, &case.design, options, &project.levels).compilation)
 }
 
-fn wrong_diagnostics(case: &Case, c: &Compilation) -> Vec<String> {
+/// How the diagnostics of a design differ from those that its test expects.
+#[derive(Default)]
+struct Mismatches<'a> {
+    /// Each diagnostic with its description.
+    unexpected: Vec<(&'a Diagnostic, String)>,
+    /// Missing diagnostics, and invalid expectations.
+    others: Vec<String>,
+}
+
+fn wrong_diagnostics<'a>(case: &Case, c: &'a Compilation) -> Mismatches<'a> {
     if case.marked {
         marks::check(c, &case.design)
     } else {
@@ -221,26 +246,23 @@ fn failed_assertion((assertion, answer): (&String, &Option<String>)) -> Option<S
     }
 }
 
-/// Returns a failure for each unexpected diagnostic and each missing expected code.
-fn check_expected_codes(c: &Compilation, expected: &[String]) -> Vec<String> {
-    let expected: &Vec<String> = &match expected.iter().map(|word| marks::selector(word)).collect()
-    {
+fn check_expected_codes<'a>(c: &'a Compilation, expected: &[String]) -> Mismatches<'a> {
+    let expected: Vec<String> = match expected.iter().map(|word| marks::selector(word)).collect() {
         Ok(rules) => rules,
-        Err(reason) => return vec![reason],
+        Err(reason) => return Mismatches { others: vec![reason], ..Mismatches::default() },
     };
 
-    let unexpected = c.diagnostics.iter().filter(|diagnostic| !is_expected(diagnostic, expected));
-    let missing = expected.iter().filter(|code| !raises(c, code));
-    unexpected
-        .map(|diagnostic| format!("{} {}", diagnostic.code, diagnostic.message))
-        .chain(missing.map(|code| format!("expected {code}, but it was not reported")))
-        .collect()
-}
-
-/// Returns whether the test allows a diagnostic. Advice is always allowed.
-fn is_expected(diagnostic: &Diagnostic, expected: &[String]) -> bool {
-    diagnostic.severity == Severity::Advice
-        || expected.iter().any(|code| rules::selects(code, diagnostic))
+    let mut found = Mismatches::default();
+    for diagnostic in &c.diagnostics {
+        if !expected.iter().any(|code| rules::selects(code, diagnostic)) {
+            let text = format!("{} {}", diagnostic.code, diagnostic.message);
+            found.unexpected.push((diagnostic, text));
+        }
+    }
+    for code in expected.iter().filter(|code| !raises(c, code)) {
+        found.others.push(format!("expected {code}, but it was not reported"));
+    }
+    found
 }
 
 fn raises(c: &Compilation, code: &str) -> bool {
