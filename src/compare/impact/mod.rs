@@ -23,6 +23,7 @@ use serde::Serialize;
 
 use super::fields::Field;
 use crate::k8s::manifests::pods::quantity;
+use crate::language::design::Controller;
 use crate::support::base::names::matches;
 use crate::support::base::version::Version;
 
@@ -120,6 +121,9 @@ pub enum When {
     Removed,
 }
 
+/// In [`Fact::of`], this stands for each kind that runs once.
+const ANY_JOB: &str = "any job";
+
 /// The known impact of one type of change.
 #[derive(Debug)]
 pub struct Fact {
@@ -182,7 +186,11 @@ pub fn facts() -> impl Iterator<Item = &'static Fact> {
 }
 
 fn applies_to(fact: &Fact, kind: &str, file: &str) -> bool {
-    fact.of.iter().any(|of| if of.contains('/') { matches(of, file) } else { *of == kind })
+    fact.of.iter().any(|of| match *of {
+        ANY_JOB => Controller::known().any(|job| job.kind() == kind && job.job_kind().runs_once),
+        pattern if pattern.contains('/') => matches(pattern, file),
+        named => named == kind,
+    })
 }
 
 /// Finds the fact for an added or removed object.

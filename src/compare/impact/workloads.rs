@@ -3,7 +3,7 @@
 use super::{Fact, Impact, When};
 
 const DEPLOYMENT: &str = "https://kubernetes.io/docs/concepts/workloads/controllers/deployment/";
-const JOBS: &[&str] = &["Job", "JobSet", "PyTorchJob", "MPIJob", "TrainJob", "RayJob", "PodGroup"];
+const JOBS: &[&str] = &[super::ANY_JOB, "PodGroup"];
 
 pub const FACTS: &[Fact] = &[
     Fact::new(

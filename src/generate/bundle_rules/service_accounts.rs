@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use crate::generate::Compilation;
-use crate::generate::lower::kubernetes::admission::{RESOURCES, controller_annotation, is_trusted};
+use crate::generate::lower::kubernetes::admission::{
+    controller_annotation, is_trusted, job_resources,
+};
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Object, kinds};
 use crate::support::base::Diagnostic;
@@ -115,14 +117,14 @@ fn written_kinds(objects: &[&Object], binding: &Object) -> BTreeSet<&'static str
             rule.list(&[field]).iter().any(|own| [wanted, "*"].contains(&own.as_str()))
         };
 
-        for (group, resources) in
-            RESOURCES.into_iter().filter(|(group, _)| lists("apiGroups", group))
-        {
+        for (group, resources) in job_resources().filter(|(group, _)| lists("apiGroups", group)) {
             // The policy does not judge the deletion of a pod.
             let deletes = !group.is_empty() && lists("verbs", "delete");
             if deletes || ["create", "update", "patch"].iter().any(|verb| lists("verbs", verb)) {
                 written.extend(
-                    resources.iter().filter(|name| !name.contains('/') && lists("resources", name)),
+                    resources
+                        .into_iter()
+                        .filter(|name| !name.contains('/') && lists("resources", name)),
                 );
             }
         }

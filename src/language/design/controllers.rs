@@ -45,6 +45,26 @@ impl Controller {
         Self::VolcanoJob,
     ];
 
+    /// The kinds that only manifests have, and that the scripts and policies treat as workloads.
+    const OTHERS: [Self; 6] = [
+        Self::Other("apps/v1", "DaemonSet"),
+        Self::Other("kubeflow.org/v1", "JAXJob"),
+        Self::Other("kubeflow.org/v1", "PaddleJob"),
+        Self::Other("kubeflow.org/v1", "TFJob"),
+        Self::Other("kubeflow.org/v1", "XGBoostJob"),
+        Self::Other("ray.io/v1", "RayService"),
+    ];
+
+    /// Every list of workload kinds derives from this one.
+    pub(crate) fn known() -> impl Iterator<Item = Self> {
+        Self::ALL.into_iter().chain(Self::OTHERS)
+    }
+
+    /// The known kind of this name in an API group.
+    pub(crate) fn named(group: &str, kind: &str) -> Option<Self> {
+        Self::known().find(|known| known.group() == group && known.kind() == kind)
+    }
+
     /// The kind generated for a workload or role, or `None` for a `manifest` workload.
     pub fn of(design: &Design, part: &Workload) -> Option<Self> {
         let per_pod_volumes =
@@ -122,7 +142,9 @@ impl Controller {
                 revision_label: Some("controller-revision-hash"),
                 ..new("apps/v1", "StatefulSet")
             },
-            Self::Job => JobKind { ignores_evictions: true, ..new("batch/v1", "Job") },
+            Self::Job => {
+                JobKind { ignores_evictions: true, runs_once: true, ..new("batch/v1", "Job") }
+            }
             Self::CronJob => new("batch/v1", "CronJob"),
             Self::LeaderWorkerSet => JobKind {
                 operators: &[&versions::LWS],
@@ -131,6 +153,7 @@ impl Controller {
                 rolling_update: Some(("spec.rolloutStrategy.rollingUpdateConfiguration", "1")),
                 revision_label: Some("leaderworkerset.sigs.k8s.io/template-revision-hash"),
                 gang_label: Some("leaderworkerset.sigs.k8s.io/group-index"),
+                namesakes: &["Service", "StatefulSet"],
                 ..gang("leaderworkerset.x-k8s.io/v1", "LeaderWorkerSet", Some("leader"))
             },
             Self::JobSet => JobKind {
@@ -138,6 +161,8 @@ impl Controller {
                 kueue: &[("jobset.x-k8s.io/jobset", "JobSet")],
                 gang_label: Some(JOBSET_NAME),
                 ignores_evictions: true,
+                runs_once: true,
+                namesakes: &["Service"],
                 ..gang("jobset.x-k8s.io/v1alpha2", "JobSet", None)
             },
             Self::TrainJob => JobKind {
@@ -146,6 +171,8 @@ impl Controller {
                 worker: Some("node"),
                 gang_label: Some(JOBSET_NAME),
                 ignores_evictions: true,
+                runs_once: true,
+                namesakes: &["Service"],
                 ..new("trainer.kubeflow.org/v1alpha1", "TrainJob")
             },
             Self::MpiJob => JobKind {
@@ -153,6 +180,8 @@ impl Controller {
                 kueue: &[("kubeflow.org/mpijob", "MPIJob")],
                 min_available: Some(KUBEFLOW_MINIMUM),
                 gang_label: Some("training.kubeflow.org/job-name"),
+                runs_once: true,
+                namesakes: &["Service"],
                 ..gang("kubeflow.org/v2beta1", "MPIJob", Some("launcher"))
             },
             Self::PytorchJob => JobKind {
@@ -161,22 +190,26 @@ impl Controller {
                 slices: Some(Scheduler::Kai),
                 min_available: Some(KUBEFLOW_MINIMUM),
                 gang_label: Some("training.kubeflow.org/job-name"),
+                runs_once: true,
                 ..gang("kubeflow.org/v1", "PyTorchJob", Some("master"))
             },
             Self::RayJob => JobKind {
                 operators: &[&versions::KUBERAY],
                 kueue: &[("ray.io/rayjob", "RayJob")],
                 gang_label: Some("ray.io/cluster"),
+                runs_once: true,
                 ..gang("ray.io/v1", "RayJob", Some("head"))
             },
             Self::RayCluster => JobKind {
                 kind: "RayCluster",
                 kueue: &[("ray.io/raycluster", "RayCluster")],
+                runs_once: false,
                 ..Self::RayJob.job_kind()
             },
             Self::VolcanoJob => JobKind {
                 slices: Some(Scheduler::Volcano),
                 min_available: Some(&["spec", "minAvailable"]),
+                runs_once: true,
                 ..gang("batch.volcano.sh/v1alpha1", "Job", None)
             },
             Self::Other(api, kind) => {
@@ -187,7 +220,7 @@ impl Controller {
                     "JAXJob" => &[("kubeflow.org/jaxjob", "JaxJob")],
                     _ => &[],
                 };
-                JobKind { kueue, ..new(api, kind) }
+                JobKind { kueue, runs_once: !kueue.is_empty(), ..new(api, kind) }
             }
         }
     }
@@ -216,4 +249,8 @@ pub(crate) struct JobKind {
     pub gang_label: Option<&'static str>,
     /// Whether the job's retry limit can exclude the pods that were evicted.
     pub ignores_evictions: bool,
+    /// Whether an object is submitted once and then ends, so that an edit needs a new object.
+    pub runs_once: bool,
+    /// The kinds of the objects that the controller creates under the object's own name.
+    pub namesakes: &'static [&'static str],
 }

@@ -41,11 +41,8 @@ impl Kind {
 /// Whether the objects of a kind run once. The name alone does not tell: a ScaledJob or a
 /// RecurringJob starts other jobs, and must receive later edits.
 pub(crate) fn is_job(api_version: &str, kind: &str) -> bool {
-    // A training operator has a kind for each framework.
-    let is_modelled = crate::language::design::Controller::ALL
-        .iter()
-        .any(|own| own.group() == group_of(api_version));
-    is_modelled && (kind == "JobSet" || kind.ends_with("Job") && !kind.ends_with("CronJob"))
+    let controller = crate::language::design::Controller::named(group_of(api_version), kind);
+    controller.is_some_and(|controller| controller.job_kind().runs_once)
 }
 
 /// Whether the user's annotations tell Flux or Argo CD to replace an object if it changes.

@@ -20,7 +20,7 @@ use crate::support::base::folder::Folder;
 
 /// The API group and kind of each object that the script waits for, and the function that reads
 /// its state.
-const KINDS: [(&str, &str, &str); 22] = [
+const KINDS: [(&str, &str, &str); 15] = [
     ("", "PersistentVolumeClaim", "volume"),
     ("apps", "Deployment", "pods"),
     ("apps", "StatefulSet", "pods"),
@@ -36,13 +36,6 @@ const KINDS: [(&str, &str, &str); 22] = [
     ("gateway.networking.k8s.io", "Gateway", "programmed"),
     ("gateway.networking.k8s.io", "HTTPRoute", "route"),
     ("gateway.networking.k8s.io", "GRPCRoute", "route"),
-    ("batch", "Job", "job"),
-    ("jobset.x-k8s.io", "JobSet", "job"),
-    ("batch.volcano.sh", "Job", "job"),
-    ("trainer.kubeflow.org", "TrainJob", "job"),
-    ("ray.io", "RayJob", "job"),
-    ("kubeflow.org", "MPIJob", "job"),
-    ("kubeflow.org", "PyTorchJob", "job"),
 ];
 
 /// Writes the script. Must run after the patches, which can rename and delete objects.
@@ -160,7 +153,12 @@ fn may_use(design: &Design, workload: &Workload, storage: StorageId) -> bool {
 
 /// The function that reads the state of this kind, and the name of its resource for kubectl.
 fn reader(group: &str, kind: &str) -> Option<(&'static str, String)> {
-    let &(_, _, function) = KINDS.iter().find(|row| row.0 == group && row.1 == kind)?;
+    let controller = crate::language::design::Controller::named(group, kind);
+    let function = match controller {
+        Some(controller) if controller.job_kind().runs_once => "job",
+        _ => KINDS.iter().find(|row| row.0 == group && row.1 == kind)?.2,
+    };
+
     let resource = format!("{}.{group}", kind.to_lowercase());
     Some((function, resource.trim_end_matches('.').into()))
 }

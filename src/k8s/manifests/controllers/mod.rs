@@ -177,3 +177,16 @@ fn on_demand(all: Vec<Pods>) -> Vec<Pods> {
 fn partial(all: Vec<Pods>) -> Vec<Pods> {
     all.into_iter().map(|pods| Pods { partial: true, ..pods }).collect()
 }
+
+#[cfg(test)]
+mod reader_tests {
+    use crate::language::design::Controller;
+
+    #[test]
+    fn every_workload_kind_has_a_reader() {
+        for controller in Controller::known() {
+            let identity = (controller.api_version(), controller.kind());
+            assert!(super::KINDS.iter().any(|row| (row.0, row.1) == identity), "{identity:?}");
+        }
+    }
+}

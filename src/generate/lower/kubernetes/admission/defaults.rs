@@ -67,7 +67,7 @@ pub(super) fn lower(
     }
 
     // Users create no pods, and a pod's resources were defaulted in its template.
-    let kinds = jobs::RESOURCES.into_iter().filter(|(group, _)| !group.is_empty());
+    let kinds = jobs::resources().filter(|(group, _)| !group.is_empty());
     let patch = |expression| Mutation {
         patch_type: "JSONPatch".into(),
         json_patch: Some(JSONPatch { expression: Some(expression) }),
@@ -79,7 +79,7 @@ pub(super) fn lower(
         match_constraints: Some(MatchResources {
             namespace_selector: Some(labelled(&label(design), TENANTS)),
             resource_rules: Some(
-                kinds.map(|(group, names)| rule(group, names, &["CREATE"])).collect(),
+                kinds.map(|(group, names)| rule(group, &names, &["CREATE"])).collect(),
             ),
             ..Default::default()
         }),

@@ -83,7 +83,7 @@ fn jobs_outside_queues(design: &Design) -> MatchResources {
     }
 
     // Users cannot create the pods of the core group.
-    for (group, resources) in jobs::RESOURCES.into_iter().filter(|(group, _)| !group.is_empty()) {
+    for (group, resources) in jobs::resources().filter(|(group, _)| !group.is_empty()) {
         rules.push(NamedRuleWithOperations {
             api_groups: Some(strings([group])),
             api_versions: Some(strings(["*"])),

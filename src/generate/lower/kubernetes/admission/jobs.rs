@@ -1,25 +1,34 @@
 //! The validations that keep a user's jobs within their queue.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
 use k8s_openapi::api::admissionregistration::v1::Validation;
 
 use super::{allowed, validation, with_choices};
 use crate::generate::lower::kubernetes::scheduling::{
     PRIORITY_LABEL, QUEUE_LABEL, TIME_LIMIT_LABEL,
 };
-use crate::language::design::Scheduler;
+use crate::language::design::{Controller, Scheduler};
 
 /// Pods, and the kinds that a queue's users can be allowed to submit, by API group.
-pub const RESOURCES: [(&str, &[&str]); 9] = [
-    ("", &["pods", "pods/ephemeralcontainers"]),
-    ("apps", &["deployments", "replicasets", "statefulsets"]),
-    ("batch", &["cronjobs", "jobs"]),
-    ("batch.volcano.sh", &["jobs"]),
-    ("jobset.x-k8s.io", &["jobsets"]),
-    ("kubeflow.org", &["jaxjobs", "mpijobs", "paddlejobs", "pytorchjobs", "tfjobs", "xgboostjobs"]),
-    ("leaderworkerset.x-k8s.io", &["leaderworkersets"]),
-    ("ray.io", &["rayclusters", "rayjobs"]),
-    ("trainer.kubeflow.org", &["trainingruntimes", "trainjobs"]),
-];
+pub fn resources() -> impl Iterator<Item = (&'static str, Vec<&'static str>)> {
+    static BY_GROUP: LazyLock<BTreeMap<&str, BTreeSet<String>>> = LazyLock::new(|| {
+        let queued = Controller::known().filter(|controller| controller.is_queued());
+        let mut all = Vec::from_iter(queued.map(|kind| (kind.group(), kind.resource())));
+
+        // These also put containers into pods.
+        all.push(("", "pods/ephemeralcontainers".into()));
+        all.push((Controller::TrainJob.group(), "trainingruntimes".into()));
+
+        let mut by_group: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        for (group, resource) in all {
+            by_group.entry(group).or_default().insert(resource);
+        }
+        by_group
+    });
+    BY_GROUP.iter().map(|(group, names)| (*group, names.iter().map(String::as_str).collect()))
+}
 
 /// The annotations with which Multus adds an interface that no NetworkPolicy covers.
 pub const NETWORK_ANNOTATIONS: [&str; 2] =

@@ -128,7 +128,7 @@ impl Policy<'_> {
         let design = self.input.design();
 
         let mut rules = vec![rule(group, &["podgroups"], &["CREATE", "UPDATE"])];
-        for (group, resources) in jobs::RESOURCES {
+        for (group, resources) in jobs::resources() {
             let whole = Vec::from_iter(resources.iter().copied().filter(|own| !own.contains('/')));
             rules.push(rule(group, &whole, &["CREATE"]));
         }

@@ -28,7 +28,7 @@ use crate::language::design::Design;
 use crate::plan::objects::kinds::{labelled, strings};
 use allowances::Allowances;
 pub(crate) use allowances::added_by_patches;
-pub(crate) use jobs::RESOURCES;
+pub(crate) use jobs::resources as job_resources;
 
 pub(super) const NAME: &str = "aic-tenants";
 
@@ -154,7 +154,7 @@ fn for_users(validation: Validation) -> Validation {
 }
 
 fn requests(design: &Design) -> MatchResources {
-    let rule = |&(group, resources): &(&str, &[&str])| NamedRuleWithOperations {
+    let rule = |(group, resources): (&str, Vec<&str>)| NamedRuleWithOperations {
         api_groups: Some(strings([group])),
         api_versions: Some(strings(["*"])),
         operations: Some(strings(
@@ -168,7 +168,7 @@ fn requests(design: &Design) -> MatchResources {
     };
     MatchResources {
         namespace_selector: Some(labelled(&label(design), NAME)),
-        resource_rules: Some(jobs::RESOURCES.iter().map(rule).collect()),
+        resource_rules: Some(jobs::resources().map(rule).collect()),
         ..Default::default()
     }
 }
