@@ -391,4 +391,10 @@ impl Defaults {
 
     /// Either the host files or the SR-IOV operator select the RDMA mode, and never both.
     pub(crate) const ONE_OWNER_OF_RDMA_MODE: Self = Self::Seventh;
+
+    /// Flux retries a failed release as an upgrade, which needs Flux 2.7.
+    pub(crate) const RETRIED_RELEASES: Self = Self::Eighth;
+
+    /// `kubernetes/nodes/apply.sh` fixes its kubectl context. Users keep snapshots of that file.
+    pub(crate) const NODES_IN_ONE_CONTEXT: Self = Self::Eighth;
 }

@@ -60,9 +60,12 @@ parts! {
     Reference { kind: &'static str, name: String }
     Install {
         crds: &'static str, create_namespace: bool, disable_wait: Option<bool>,
-        remediation: Remediation
+        disable_take_ownership: bool, strategy: Option<Name>
     }
-    Upgrade { crds: &'static str, disable_wait: Option<bool>, remediation: Remediation }
+    Upgrade {
+        crds: &'static str, disable_wait: Option<bool>, disable_take_ownership: bool,
+        strategy: Option<Name>, remediation: Option<Remediation>
+    }
     Remediation { retries: i64 }
     KustomizationSpec {
         path: String,

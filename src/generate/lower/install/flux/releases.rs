@@ -13,6 +13,7 @@ use crate::generate::lower::kinds::flux::{
 use crate::generate::lower::kinds::non_empty;
 use crate::generate::lower::object::{Document, ObjectBuilder};
 use crate::generate::lower::protect::protect;
+use crate::language::design::Defaults;
 use crate::plan::addons::{Chart, Release};
 
 /// A release, and the names of the HelmReleases that must be ready first.
@@ -116,6 +117,7 @@ fn release(builder: &ObjectBuilder, ordered: &Ordered) -> Document {
             release.",
 },
         )
+        .because_if_set("/spec/install/strategy", "A remediation would uninstall the release.")
         .because("/spec/upgrade/crds", "By default, Helm does not upgrade a chart's CRDs.");
     annotate(release, &mut document);
     explain(document, "/spec/values", release)
@@ -127,6 +129,7 @@ fn helm_release(builder: &ObjectBuilder, Ordered { release, needs }: &Ordered) -
 
     // The directory that the pods need is applied only after all releases are ready.
     let disable_wait = (release.after.is_some() || release.is_guest).then_some(true);
+    let retries = builder.design.lock.has(Defaults::RETRIED_RELEASES);
     HelmReleaseSpec {
         release_name: chart.name.clone(),
         target_namespace: chart.namespace.clone(),
@@ -135,23 +138,37 @@ fn helm_release(builder: &ObjectBuilder, Ordered { release, needs }: &Ordered) -
         timeout: "20m",
         depends_on: non_empty(needs.collect()),
         chart: template(builder, chart),
-        install: install(disable_wait),
-        upgrade: upgrade(disable_wait),
+        install: install(disable_wait, retries),
+        upgrade: upgrade(disable_wait, retries),
         values: release.values.clone(),
     }
 }
 
-fn install(disable_wait: Option<bool>) -> Install {
+/// Flux remediates a failed installation only by uninstalling it, and by default takes over any
+/// object of the same name. Source: fluxcd/helm-controller 1.6.3, api/v2/helmrelease_types.go.
+fn install(disable_wait: Option<bool>, retries: bool) -> Install {
     Install {
         crds: "CreateReplace",
         create_namespace: false,
         disable_wait,
-        remediation: Remediation { retries: 3 },
+        disable_take_ownership: true,
+        strategy: retries.then(retry),
     }
 }
 
-fn upgrade(disable_wait: Option<bool>) -> Upgrade {
-    Upgrade { crds: "CreateReplace", disable_wait, remediation: Remediation { retries: 3 } }
+/// Both actions need the strategy, because the retry of an installation is an upgrade.
+fn upgrade(disable_wait: Option<bool>, retries: bool) -> Upgrade {
+    Upgrade {
+        crds: "CreateReplace",
+        disable_wait,
+        disable_take_ownership: true,
+        strategy: retries.then(retry),
+        remediation: (!retries).then_some(Remediation { retries: 3 }),
+    }
+}
+
+fn retry() -> Name {
+    Name { name: "RetryOnFailure".into() }
 }
 
 fn template(builder: &ObjectBuilder, chart: &Chart) -> ChartTemplate {
