@@ -101,7 +101,7 @@ fn the_replicas_pass_before_anything_is_applied() {
     for (old, new) in [(&fixed, &scaled), (&scaled, &fixed)] {
         assert_order(
             &commands(&compared(old, new)),
-            ["sh install/replicas.sh", "kubernetes/workloads/llm"],
+            ["sh install/replicas.sh", "apply kubernetes/workloads/llm"],
         );
     }
     assert_order(

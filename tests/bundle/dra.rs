@@ -166,7 +166,7 @@ fn gpu_pods_stop_before_their_allocator_changes() {
 
         let (cordoned, _) = steps.split_once(order[2]).unwrap();
         assert_eq!(
-            cordoned.contains("delete daemonset -l app.kubernetes.io/instance="),
+            cordoned.contains(" daemonset --cascade=foreground"),
             *old == dra
         );
     }

@@ -20,7 +20,7 @@ fn another_version_keeps_no_pinned_image() {
         values { operator { env = [{ name = \"OWN\", value = \"1\" }] } } }";
     let files = bundle(format!("{LAB}{addons}"), "AIC1411");
     assert!(files["install/kueue/values.yaml"].contains("tag: v0.99.1"));
-    assert_eq!(files["install/install.sh"].matches("helm pull ").count(), 2);
+    assert!(files["install/install.sh"].contains("owned.sh apply-crds kueue\n"));
 
     let values = &files["install/gpu-operator/values.yaml"];
     assert!(values.contains("name: OWN") && values.contains("name: DEVICE_PLUGIN_IMAGE"));

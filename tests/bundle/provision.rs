@@ -113,6 +113,8 @@ fn install_script_asks_before_it_changes_anything() {
     let script = dir.path().join("install.sh");
     std::fs::write(&script, &bundle_of("starter")["install/install.sh"]).unwrap();
     std::fs::write(dir.path().join("needs.tsv"), "").unwrap();
+    let context = "fix_context() { :; }\nrelease_context() { :; }\n";
+    std::fs::write(dir.path().join("context.sh"), context).unwrap();
 
     // The stand-ins print their names and arguments. `.ci/e2e ownership` runs the real scripts.
     for name in ["plan.sh", "owned.sh"] {

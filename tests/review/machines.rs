@@ -76,7 +76,7 @@ fn objects_are_deleted_while_their_operator_runs_and_before_their_name_is_reused
     );
 
     let steps = plan(DESIGN, &[("replicas = 2", "replicas = 1, nodes = 2")]);
-    assert_order(&steps, &["delete service/llm/llm ", "kubernetes/workloads/llm"]);
+    assert_order(&steps, &["delete service/llm/llm ", "apply kubernetes/workloads/llm"]);
     assert_eq!(steps.matches("delete service/llm/llm ").count(), 1);
 }
 

@@ -88,12 +88,9 @@ impl<'a> Rollout<'a> {
         // Its release is uninstalled last, and until then both allocators would offer the GPUs.
         if let Some(namespace) = &self.comparison.addon_steps.removed_dra_driver {
             let release = NVIDIA_DRA.name;
-            task.actions.push(Action::owned("check", [format!("release/{namespace}/{release}")]));
-            task.run(format!(
-                "kubectl delete daemonset -l app.kubernetes.io/instance={release} -n {} \
-                --cascade=foreground",
-                shell_word(namespace)
-            ));
+            let release = format!("release/{namespace}/{release}");
+            let words = [&release, "daemonset", "--cascade=foreground"];
+            task.actions.push(Action::owned("delete-parts", words));
         }
         task
     }

@@ -10,6 +10,7 @@ use super::objects::delete;
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
 use crate::k8s::manifests::identity::ObjectId;
+use crate::language::design::Controller;
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::compact::Order as _;
 use crate::support::base::escape::shell_word;
@@ -67,17 +68,19 @@ fn with_functions(objects: &[Value], plan: &Plan, other: &Plan) -> BTreeSet<Stri
 fn occupied(change: &Change) -> Vec<[&str; 3]> {
     let Some(ObjectId { kind, name, .. }) = change.id() else { return Vec::new() };
     let named = |kind| [kind, change.namespace().unwrap_or_default(), name];
-    match kind.as_str() {
-        "LeaderWorkerSet" => vec![named("Service"), named("StatefulSet")],
-        "JobSet" | "MPIJob" | "TrainJob" => vec![named("Service")],
-        // The attachment is in another namespace than its network.
-        _ if change.path().is_in(Folder::Network)
-            && (kind.ends_with("Network") || kind == ATTACHMENT) =>
-        {
-            vec![[ATTACHMENT, "", name]]
+
+    if let Some(controller) = Controller::named(change.group(), kind) {
+        let namesakes = controller.job_kind().namesakes;
+        if !namesakes.is_empty() {
+            return namesakes.iter().copied().map(named).collect();
         }
-        kind => vec![named(kind)],
     }
+
+    // The attachment is in another namespace than its network.
+    if change.path().is_in(Folder::Network) && (kind.ends_with("Network") || kind == ATTACHMENT) {
+        return vec![[ATTACHMENT, "", name]];
+    }
+    vec![named(kind)]
 }
 
 impl<'a> Rollout<'a> {
@@ -151,9 +154,10 @@ impl<'a> Rollout<'a> {
         {
             // This object of the chart has a finalizer too.
             let release = crate::support::versions::NETWORK_OPERATOR.name;
-            task.run(format!("sh install/owned.sh check release/{namespace}/{release}"));
-            let config = format!("sriovoperatorconfig.{SRIOV} default -n {namespace}");
-            task.run(format!("kubectl delete {config} --ignore-not-found"));
+            let release = format!("release/{namespace}/{release}");
+            task.run(format!(
+                "sh install/owned.sh delete-parts {release} sriovoperatorconfig.{SRIOV}"
+            ));
         }
         task
     }

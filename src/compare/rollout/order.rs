@@ -55,6 +55,7 @@ impl Rollout<'_> {
                 self.admission(),
                 self.required_objects(),
                 self.autoscalers(),
+                self.rename_root(),
                 self.hand_over(),
                 self.fence_dead_hosts(),
             ],
@@ -197,6 +198,7 @@ impl Rollout<'_> {
 
         push_once(&mut tasks);
         tasks.retain(Task::has_work);
+        super::owners::declare_applied(&mut tasks);
         tasks
     }
 

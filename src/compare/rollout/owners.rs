@@ -9,9 +9,7 @@ use super::objects::is_renamed;
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
 use crate::compare::subject::Setting;
-use crate::generate::lower::install::is_kept;
 use crate::k8s::manifests::identity::ObjectId;
-use crate::k8s::manifests::kinds;
 use crate::plan::addons::operators;
 use crate::support::base::bundle_path::Area;
 use crate::support::base::escape::shell_word;
@@ -84,6 +82,8 @@ impl Action {
     }
 }
 
+const PLAN_COMMAND: &str = "sh install/plan.sh";
+
 const ON_THE_CLUSTER: [Stage; 7] = [
     Stage::Marks,
     Stage::HandOver,
@@ -114,7 +114,11 @@ impl Rollout<'_> {
             if !old_name.is_empty() {
                 command += &format!(" --renamed-from {}", shell_word(old_name));
             }
-            for key in self.deployed_without_mark(&changes) {
+            let mut keys = self.deployed_without_mark(&changes);
+            keys.extend(
+                self.former_root().map(|root| format!("application.argoproj.io/argocd/{root}")),
+            );
+            for key in keys {
                 command += &format!(" --earlier {}", shell_word(&key));
             }
         }
@@ -124,7 +128,7 @@ impl Rollout<'_> {
 
     /// Skips the checks that would fail only until a step of this rollout has run.
     pub(super) fn plan_command(&self) -> String {
-        let mut command = "sh install/plan.sh".to_owned();
+        let mut command = PLAN_COMMAND.to_owned();
         let frees_names = [Folder::Network, Folder::Workloads]
             .into_iter()
             .any(|folder| !self.displaced(folder).is_empty());
@@ -143,6 +147,9 @@ impl Rollout<'_> {
             {
                 command += &format!(" --recreate {}", shell_word(&key(id)));
             }
+        }
+        for release in self.comparison.old_releases.removed_by(&self.changes(&[Stage::Removal])) {
+            command += &format!(" --remove {}", shell_word(&release));
         }
         command
     }
@@ -194,28 +201,62 @@ impl Rollout<'_> {
         task
     }
 
-    /// The deletion of a namespace, which names what has created objects in it.
+    /// The deletion of a namespace, which names the deployed objects that only go with it.
     pub(super) fn delete_namespace(&self, name: &str) -> Action {
         let mut words = vec![format!("namespace/{name}")];
 
-        let old_releases = &self.comparison.old_releases;
-        for release in old_releases.removed.iter().filter(|own| old_releases.all[*own] == name) {
-            // A controller does not uninstall such a release, so its objects may still be in use.
-            if self.has_gitops() && is_kept(release) {
-                continue;
-            }
-            words.extend(old_releases.key(release));
-
-            let secrets = operators::named(release).map_or(&[][..], |own| own.generated_secrets);
-            words.extend(secrets.iter().map(|secret| format!("secret/{name}/{secret}")));
-        }
-
-        for id in self.comparison.changes.iter().filter_map(Change::deployed_id) {
-            let creates_objects = id.is(kinds::STATEFUL_SET) || id.is(kinds::CERTIFICATE);
-            if creates_objects && id.namespace.as_deref() == Some(name) {
-                words.push(key(id));
+        if self.closed_namespaces().contains(name) {
+            let revoked = self.revoked_bindings();
+            for change in self.changes(&[Stage::Removal]) {
+                let is_gone = revoked.iter().any(|binding| std::ptr::eq(*binding, change));
+                if change.namespace() == Some(name) && !is_gone && !change.is_released {
+                    words.extend(change.deployed_id().map(key));
+                }
             }
         }
         Action::owned("delete", words)
+    }
+
+    /// Argo CD's root Application has the design's name, and only `connect.sh` applies it.
+    pub(super) fn rename_root(&self) -> Task {
+        let mut task = Task::new("Rename the root Application before you merge", &[]);
+        task.back = "roll out the old name";
+        if let Some(root) = self.former_root() {
+            task.run(format!("sh install/argocd/connect.sh --replace {}", shell_word(&root)));
+        }
+        task
+    }
+
+    fn former_root(&self) -> Option<String> {
+        let [old, new] = [self.before, self.after].map(|plan| plan.cluster.name.replace('_', "-"));
+        let is_new_controller = |change: &Change| change.setting() == Some(&Setting::Gitops);
+        let keeps_argo_cd = self.comparison.controller == "argocd"
+            && !self.comparison.changes.iter().any(is_new_controller);
+
+        (keeps_argo_cd && old != new).then_some(old)
+    }
+}
+
+/// Tells each run of the plan what the later steps apply, because only there does a conflict fail.
+pub(super) fn declare_applied(tasks: &mut [Task]) {
+    let mut applied = BTreeSet::new();
+    for mut action in tasks.iter_mut().flat_map(|task| &mut task.actions).rev() {
+        while let Action::Precondition(inner) = action {
+            action = inner;
+        }
+        let Action::Run(command) = action else { continue };
+
+        if let Some(arguments) = command.strip_prefix("sh install/owned.sh apply ") {
+            applied.extend(shlex::split(arguments).unwrap_or_default().into_iter().take(1));
+        } else if command.starts_with("sh install/install.sh ") {
+            applied.insert("infrastructure".to_owned());
+        } else if command.starts_with(PLAN_COMMAND) {
+            if applied.is_empty() {
+                *command += " --applies nothing";
+            }
+            for path in &applied {
+                *command += &format!(" --applies {}", shell_word(path));
+            }
+        }
     }
 }

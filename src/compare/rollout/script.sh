@@ -35,10 +35,19 @@ case $0 in
   /*) progress=$0.progress ;;
   *) progress=$PWD/$0.progress ;;
 esac
-cd "$bundle" || stop 'Name the directory of the new bundle.'
-if [ ! -e install/operate.sh ] || [ "$(changed_files | LC_ALL=C grep -av '^ *#' | cksum | cut -d ' ' -f 1)" != "$checksum" ]; then
+[ -d "$bundle" ] || stop 'Name the directory of the new bundle.'
+if [ -e "$bundle/install/context.sh" ]; then
+  # shellcheck source=/dev/null
+  . "$bundle/install/context.sh"
+  fix_context
+fi
+cd "$bundle"
+if [ ! -e install/context.sh ] || [ "$(changed_files | LC_ALL=C grep -av '^ *#' | cksum | cut -d ' ' -f 1)" != "$checksum" ]; then
   stop "$bundle is not the new bundle of this plan. Run \`aic build\` first."
 fi
+
+# The scripts add what they keep instead of deleting it.
+export AIC_KEPT="$progress.kept"
 
 ask() {
   printf '%s [y/N] ' "$1"
@@ -58,10 +67,20 @@ note() { notes="${notes:+$notes
 
 is_done() {
   [ -e "$progress" ] || return 1
-  while read -r line; do
-    [ "$line" != "$plan $1" ] || return 0
+  while read -r id action _; do
+    [ "$id $action" != "$plan $1" ] || return 0
   done <"$progress"
   return 1
+}
+
+# The finished steps must have changed the same cluster.
+check_server() {
+  [ -e "$progress" ] || return 0
+  while read -r id _ server; do
+    if [ "$id" = "$plan" ] && [ -n "$server" ] && [ "$server" != "${AIC_SERVER:-}" ]; then
+      stop "This rollout began on $server. Select that cluster's context. If its address has changed, correct it in $progress."
+    fi
+  done <"$progress"
 }
 
 begin() {
@@ -72,8 +91,8 @@ begin() {
   if [ -z "$is_started" ]; then
     is_started=yes
     echo "Cluster design:  $cluster"
-    context=$(kubectl config current-context) || context='not known'
-    echo "kubectl context: $context"
+    echo "kubectl context: ${AIC_CONTEXT:-not known}"
+    check_server
     [ -n "$yes" ] || ask 'Change this cluster?'
   fi
   [ -z "$heading" ] || printf '\n%s\n' "$heading"
@@ -81,7 +100,7 @@ begin() {
   [ -z "$question" ] || [ -n "$yes" ] || ask "$question"
   heading='' notes='' question='' current=$1
 }
-finish() { echo "$plan $current" >>"$progress"; }
+finish() { echo "$plan $current${AIC_SERVER:+ $AIC_SERVER}" >>"$progress"; }
 by_hand() {
   begin "$1" || return 0
   printf 'By hand: %s\n' "$2"
@@ -97,7 +116,7 @@ loss() {
   finish
 }
 refuse() {
-  trap - EXIT
+  trap release_context EXIT
   printf 'Stop here: %s\n' "$1" >&2
   shift
   [ $# = 0 ] || printf '  %s\n' "$@" >&2
@@ -106,7 +125,8 @@ refuse() {
 complete_rollout() {
   [ -z "$notes" ] || printf '%s\n' "$notes"
   # The same change can be rolled out again after it was reverted.
-  rm -f "$progress"
+  if [ -s "$AIC_KEPT" ]; then printf '\nThe rollout has kept:\n%s\n' "$(cat "$AIC_KEPT")"; fi
+  rm -f "$progress" "$AIC_KEPT"
   echo 'The rollout is complete.'
 }
-trap '[ $? = 0 ] || echo "The rollout is not complete. To resume it, run this script again." >&2' EXIT
+trap '[ $? = 0 ] || echo "The rollout is not complete. To resume it, run this script again." >&2; release_context' EXIT

@@ -51,11 +51,15 @@ impl<'a> Rollout<'a> {
     /// Stops the jobs of removed queues, including those that their users have submitted.
     pub(super) fn stop_jobs(&self) -> Vec<Action> {
         let closed = self.closed_namespaces();
+        let scheduler = self.scheduler_of_removed_queues();
+        let stop =
+            |words: &[&str]| Action::owned("stop-jobs", words.iter().copied().chain(scheduler));
+
         let mut actions = Vec::new();
         for queue in &self.before.queues {
             if let Some(namespace) = queue.namespace.as_deref().filter(|name| closed.contains(name))
             {
-                actions.push(Action::owned("stop-jobs", [namespace, &queue.name, "--all"]));
+                actions.push(stop(&[namespace, &queue.name, "--all"]));
             }
         }
 
@@ -67,10 +71,20 @@ impl<'a> Rollout<'a> {
                 && self.before.queues.iter().any(|old| old.name == queue)
                 && self.after.queues.iter().all(|new| new.name != queue)
             {
-                actions.push(Action::owned("stop-jobs", [namespace, queue]));
+                actions.push(stop(&[namespace, queue]));
             }
         }
         actions
+    }
+
+    /// The option that selects the scheduler's own key for the queue of a job.
+    fn scheduler_of_removed_queues(&self) -> Option<&'static str> {
+        self.changes(&[Stage::Removal]).into_iter().find_map(|change| match change.group() {
+            "kueue.x-k8s.io" => Some("--scheduler=kueue"),
+            "scheduling.run.ai" => Some("--scheduler=kai"),
+            "scheduling.volcano.sh" => Some("--scheduler=volcano"),
+            _ => None,
+        })
     }
 
     /// Lists the workloads that a new or changed policy would refuse, and then enforces it.

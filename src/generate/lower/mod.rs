@@ -143,7 +143,6 @@ pub(crate) fn patched(compilation: &Compilation) -> (Artifacts, patches::Applied
     let mut artifacts = Artifacts::default();
     kubernetes::lower(compilation, &mut artifacts);
     install::lower(compilation, &mut artifacts);
-    artifacts.text(provision::OPERATE, include_str!("install/operate.sh"));
     protect::protect_data(&mut artifacts);
     if compilation.design.cluster.supplier(Component::Kubernetes).is_bundle() {
         distributions::platform(compilation.design.cluster.distribution)

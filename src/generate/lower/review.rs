@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::install::script::TOOLS;
-use super::provision::OPERATE;
 use super::{Artifacts, Content};
 use crate::generate::Compilation;
 use crate::support::base::bundle_path::{BundlePath, KUSTOMIZATION};
@@ -78,11 +77,7 @@ fn extras(c: &Compilation) -> String {
 }
 
 fn tools(artifacts: &Artifacts) -> String {
-    let mut paths = Vec::from_iter(TOOLS.iter().map(|(path, _)| *path));
-    paths.push(OPERATE);
-    paths.sort_unstable();
-
-    let names = paths.iter().map(|path| format!("`{}`", BundlePath(path).file_name()));
+    let names = TOOLS.iter().map(|(path, _)| format!("`{}`", BundlePath(path).file_name()));
     let mut text = format!(
         "These files in `install/` are tools that are the same in every bundle of this `aic` \
             version: {}.",

@@ -24,13 +24,16 @@ const DERIVED: [&str; 11] = [
 ];
 
 /// Playbooks, scripts and tests that only an administrator runs. Their inputs are compared instead.
-const TOOLS: [&str; 17] = [
+const TOOLS: [&str; 21] = [
     "users/",
     "ansible/",
     "acceptance/",
     "hosts/aic-",
+    "install/charts.sh",
+    "install/context.sh",
     "install/dependents.sh",
     "install/dry-run.sh",
+    "install/gate.sh",
     "install/install.sh",
     "install/keep-secret.sh",
     "install/needs.sh",
@@ -41,6 +44,7 @@ const TOOLS: [&str; 17] = [
     "install/ready.sh",
     "install/replicas.sh",
     "install/survey.sh",
+    "install/tables.sh",
     "install/uninstall.sh",
 ];
 

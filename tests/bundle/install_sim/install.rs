@@ -793,6 +793,8 @@ impl ManualInstall<'_> {
             ["sh", _, "apply", unit, ..] => apply_unit(self.bundle, unit)?,
             // These only read the cluster.
             ["sh", "owned.sh", "check", _] | ["sh", "plan.sh", ..] => return Ok(()),
+            // The simulation counts a chart's CRDs as a part of its release, which follows.
+            ["sh", "owned.sh", "apply-crds", _] => return Ok(()),
             ["install/install.sh", "--plan"] => return Ok(()),
             ["kubectl", "apply", ..] if !option("-k").is_empty() => {
                 vec![Action::Apply { folder: join_path(folder, option("-k")), atomic: false }]

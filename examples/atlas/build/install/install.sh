@@ -3,7 +3,8 @@
 # stops if that finds a problem. It is safe to run again.
 set -eu
 here=$(dirname "$0")
-cd "$here"
+# shellcheck source=/dev/null
+. "$here/context.sh"
 
 usage() {
   cat <<END
@@ -11,7 +12,7 @@ Usage: install.sh [OPTION...]
   --plan          Compare the bundle with the cluster, and change nothing.
   --yes           Do not ask for confirmation.
   --adopt OBJECT  Take over an object or a release that the plan names. Repeat the option for each.
-  --skip CHECK    Skip the plan's check of rights, needs, nodes, dry-run or pods.
+  --skip CHECK    Skip the plan's check of rights, needs, nodes, charts, dry-run or pods.
   --uninstall     Remove what this design owns, after showing it. Data and the pod network stay.
   --list          List the steps and exit.
   --gpu-test      Run a test job on one GPU of each pool before the workloads start.
@@ -31,7 +32,7 @@ check_programs() {
       echo "install.sh needs $program on the PATH" >&2
       exit 2
     fi
-  done <needs.tsv
+  done <"$here/needs.tsv"
 }
 
 confirmed='' list='' gpu_test='' workloads=yes wait=yes only_plan='' uninstall=''
@@ -69,8 +70,8 @@ done
 if [ -n "$uninstall" ]; then
   if [ -n "$list$gpu_test" ] || [ -z "$workloads" ]; then refuse_option; fi
   check_programs
-  if [ -n "$only_plan" ]; then exec sh uninstall.sh --plan; fi
-  exec sh uninstall.sh ${confirmed:+--yes}
+  if [ -n "$only_plan" ]; then exec sh "$here/uninstall.sh" --plan; fi
+  exec sh "$here/uninstall.sh" ${confirmed:+--yes}
 fi
 
 # A webhook can refuse connections for a short time after its operator is ready. With the exit code
@@ -103,9 +104,11 @@ explain() {
 
 if [ -z "$list" ]; then
   check_programs
+  fix_context
+  cd "$here"
   AIC_PLAN=$(mktemp -d)
   export AIC_PLAN
-  trap '[ $? = 0 ] || explain; rm -rf "$AIC_PLAN"' EXIT
+  trap '[ $? = 0 ] || explain; rm -rf "$AIC_PLAN"; release_context' EXIT
   trap 'exit 130' INT TERM
 
   set -- ${gpu_test:+--gpu-test}
@@ -145,45 +148,38 @@ fi
 if step 'Install cilium'; then
   plan_before cilium
   sh owned.sh check release/kube-system/cilium
-  helm upgrade --install cilium cilium --repo https://helm.cilium.io/ --version 1.20.0 --namespace kube-system --values cilium/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m
+  sh owned.sh apply-crds cilium
+  helm upgrade --install cilium cilium --repo https://helm.cilium.io/ --version 1.20.0 --namespace kube-system --values cilium/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m
 fi
 
 if step 'Install cert-manager'; then
   plan_before cert-manager
   sh owned.sh check release/cert-manager/cert-manager
-  helm upgrade --install cert-manager oci://quay.io/jetstack/charts/cert-manager --version v1.21.1 --namespace cert-manager --values cert-manager/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m
+  sh owned.sh apply-crds cert-manager
+  helm upgrade --install cert-manager oci://quay.io/jetstack/charts/cert-manager --version v1.21.1 --namespace cert-manager --values cert-manager/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m
 fi
 
 if step 'Install kube-prometheus-stack'; then
   plan_before kube-prometheus-stack
   sh owned.sh check release/monitoring/kube-prometheus-stack
+  sh owned.sh apply-crds kube-prometheus-stack
   installed=$(helm list --namespace monitoring --short --filter '^kube-prometheus-stack$')
-  helm upgrade --install kube-prometheus-stack kube-prometheus-stack --repo https://prometheus-community.github.io/helm-charts --version 88.5.3 --namespace monitoring --values kube-prometheus-stack/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m
-  [ -n "$installed" ] || helm upgrade --install kube-prometheus-stack kube-prometheus-stack --repo https://prometheus-community.github.io/helm-charts --version 88.5.3 --namespace monitoring --values kube-prometheus-stack/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m
+  helm upgrade --install kube-prometheus-stack kube-prometheus-stack --repo https://prometheus-community.github.io/helm-charts --version 88.5.3 --namespace monitoring --values kube-prometheus-stack/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m
+  [ -n "$installed" ] || helm upgrade --install kube-prometheus-stack kube-prometheus-stack --repo https://prometheus-community.github.io/helm-charts --version 88.5.3 --namespace monitoring --values kube-prometheus-stack/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m
 fi
 
 if step 'Install node-feature-discovery'; then
   plan_before node-feature-discovery
   sh owned.sh check release/node-feature-discovery/node-feature-discovery
-  helm upgrade --install node-feature-discovery oci://registry.k8s.io/nfd/charts/node-feature-discovery --version 0.19.0 --namespace node-feature-discovery --values node-feature-discovery/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m
+  sh owned.sh apply-crds node-feature-discovery
+  helm upgrade --install node-feature-discovery oci://registry.k8s.io/nfd/charts/node-feature-discovery --version 0.19.0 --namespace node-feature-discovery --values node-feature-discovery/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m
 fi
 
 if step 'Install network-operator'; then
   plan_before network-operator
   sh owned.sh check release/nvidia-network-operator/network-operator
-  installed=$(helm list --namespace nvidia-network-operator --short --filter '^network-operator$')
-  if [ -n "$installed" ]; then
-    rendered=$(mktemp -d)
-    helm template network-operator network-operator --repo https://helm.ngc.nvidia.com/nvidia --version 26.4.1 --values network-operator/values.yaml \
-      --include-crds --output-dir "$rendered" >/dev/null
-    for crd in "$rendered"/*/charts/*/crds/*.yaml; do
-      [ -f "$crd" ] || continue
-      present=$(kubectl get -f "$crd" --ignore-not-found -o name)
-      [ -n "$present" ] || kubectl apply --server-side -f "$crd"
-    done
-    rm -r "$rendered"
-  fi
-  helm upgrade --install network-operator network-operator --repo https://helm.ngc.nvidia.com/nvidia --version 26.4.1 --namespace nvidia-network-operator --values network-operator/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m
+  sh owned.sh apply-crds network-operator
+  helm upgrade --install network-operator network-operator --repo https://helm.ngc.nvidia.com/nvidia --version 26.4.1 --namespace nvidia-network-operator --values network-operator/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m
 fi
 
 if step 'Apply kubernetes/network'; then
@@ -201,7 +197,8 @@ fi
 if step 'Install gpu-operator'; then
   plan_before gpu-operator
   sh owned.sh check release/gpu-operator/gpu-operator
-  helm upgrade --install gpu-operator gpu-operator --repo https://helm.ngc.nvidia.com/nvidia --version v26.7.0 --namespace gpu-operator --values gpu-operator/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m
+  sh owned.sh apply-crds gpu-operator
+  helm upgrade --install gpu-operator gpu-operator --repo https://helm.ngc.nvidia.com/nvidia --version v26.7.0 --namespace gpu-operator --values gpu-operator/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m
 fi
 
 if step 'Apply kubernetes/runtime'; then
@@ -217,13 +214,15 @@ fi
 if step 'Install rook-ceph'; then
   plan_before rook-ceph
   sh owned.sh check release/rook-ceph/rook-ceph
-  helm upgrade --install rook-ceph rook-ceph --repo https://charts.rook.io/release --version v1.20.6 --namespace rook-ceph --values rook-ceph/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m
+  sh owned.sh apply-crds rook-ceph
+  helm upgrade --install rook-ceph rook-ceph --repo https://charts.rook.io/release --version v1.20.6 --namespace rook-ceph --values rook-ceph/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m
 fi
 
 if step 'Install ceph-csi-drivers'; then
   plan_before ceph-csi-drivers
   sh owned.sh check release/rook-ceph/ceph-csi-drivers
-  helm upgrade --install ceph-csi-drivers ceph-csi-drivers --repo https://ceph.github.io/ceph-csi-operator --version 1.0.4 --namespace rook-ceph --values ceph-csi-drivers/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m
+  sh owned.sh apply-crds ceph-csi-drivers
+  helm upgrade --install ceph-csi-drivers ceph-csi-drivers --repo https://ceph.github.io/ceph-csi-operator --version 1.0.4 --namespace rook-ceph --values ceph-csi-drivers/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m
 fi
 
 if step 'Apply kubernetes/storage'; then
@@ -234,23 +233,26 @@ fi
 if step 'Install topolvm'; then
   plan_before topolvm
   sh owned.sh check release/topolvm-system/topolvm
-  helm upgrade --install topolvm topolvm --repo https://topolvm.github.io/topolvm --version 17.1.0 --namespace topolvm-system --values topolvm/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m
+  sh owned.sh apply-crds topolvm
+  helm upgrade --install topolvm topolvm --repo https://topolvm.github.io/topolvm --version 17.1.0 --namespace topolvm-system --values topolvm/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m
 fi
 
 if step 'Install jobset'; then
   plan_before jobset
   sh owned.sh check release/jobset-system/jobset
+  sh owned.sh apply-crds jobset
   data=$(kubectl get secret jobset-webhook-server-cert --namespace jobset-system --ignore-not-found -o 'jsonpath={.data}')
   options=$(helm upgrade --help)
   case $options in *--force-conflicts*) force=yes ;; *) force='' ;; esac
-  helm upgrade --install jobset oci://registry.k8s.io/jobset/charts/jobset --version 0.12.0 --namespace jobset-system --values jobset/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m ${force:+--force-conflicts}
+  helm upgrade --install jobset oci://registry.k8s.io/jobset/charts/jobset --version 0.12.0 --namespace jobset-system --values jobset/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m ${force:+--force-conflicts}
   [ -z "$data" ] || printf '{"data":%s}' "$data" | kubectl patch secret jobset-webhook-server-cert --namespace jobset-system --type merge --patch-file /dev/stdin
 fi
 
 if step 'Install kueue'; then
   plan_before kueue
   sh owned.sh check release/kueue-system/kueue
-  helm upgrade --install kueue oci://registry.k8s.io/kueue/charts/kueue --version 0.19.2 --namespace kueue-system --values kueue/values.yaml --labels=aic.local/design=atlas --wait --timeout 20m
+  sh owned.sh apply-crds kueue
+  helm upgrade --install kueue oci://registry.k8s.io/kueue/charts/kueue --version 0.19.2 --namespace kueue-system --values kueue/values.yaml --labels=aic.local/design=atlas --skip-crds --wait --timeout 20m
 fi
 
 if step 'Apply kubernetes/scheduling'; then

@@ -35,7 +35,7 @@
 #   ceph-purge-disks HOST        Delete the host's OSDs that have the CRUSH weight 0. Pull their disks first.
 #   ceph-recover HOST...         Mark the OSDs of lost hosts as out, and wait until Ceph serves all data.
 #   refused                      List the workloads and ServiceAccounts that the admission policy would restrict.
-#   stop-jobs NAMESPACE [QUEUE]  Delete all jobs and pods of a namespace, or the jobs of one queue in it.
+#   stop-jobs NAMESPACE [QUEUE]  Run `owned.sh stop-jobs`. Without a queue, stop the jobs of each queue in a namespace.
 # shellcheck disable=SC2016 # The containers expand their own variables.
 # shellcheck disable=SC2317 # The last line calls the functions by name.
 set -eu
@@ -1028,13 +1028,14 @@ do_replace() {
 # Queues
 
 # Prints the kinds that create pods and that the cluster serves, with commas.
+# The resources that run pods.
+workload_resources='pods deployments.apps statefulsets.apps replicasets.apps jobs.batch cronjobs.batch leaderworkersets.leaderworkerset.x-k8s.io jobsets.jobset.x-k8s.io trainjobs.trainer.kubeflow.org mpijobs.kubeflow.org pytorchjobs.kubeflow.org rayjobs.ray.io rayclusters.ray.io jobs.batch.volcano.sh daemonsets.apps jaxjobs.kubeflow.org paddlejobs.kubeflow.org tfjobs.kubeflow.org xgboostjobs.kubeflow.org rayservices.ray.io'
+
 job_kinds() {
   definitions=$(rows '{.metadata.name}' customresourcedefinitions)
   printf 'cronjobs.batch,jobs.batch,deployments.apps,statefulsets.apps,replicasets.apps'
   for definition in $definitions; do
-    case $definition in
-      jobsets.* | leaderworkersets.* | *jobs*.kubeflow.org | ray*.ray.io | jobs.batch.volcano.sh) printf ',%s' "$definition" ;;
-    esac
+    case " $workload_resources " in *" $definition "*) printf ',%s' "$definition" ;; esac
   done
 }
 
@@ -1139,21 +1140,17 @@ END
   stop_preview
 }
 
-has_no_pods() {
-  pods=$(rows '{.metadata.name}' pods -n "$1")
-  [ -z "$pods" ] || { echo "namespace $1 still has pods" && return 1; }
-}
-
 do_stop_jobs() {
-  kinds=$(job_kinds)
-  if [ $# = 2 ]; then
-    kube -n "$1" delete "$kinds,pods" --selector "kueue.x-k8s.io/queue-name=$2" --cascade=foreground --timeout="${timeout}s"
-    return
-  fi
-
-  k -n "$1" delete "$kinds,daemonsets.apps,pods" --all --wait=false
-  await has_no_pods "$1"
+  if [ $# = 1 ]; then set -- "$1" '*'; fi
+  sh "$(dirname "$0")/owned.sh" stop-jobs "$@"
 }
+
+# The playbooks send this script through standard input, and name the cluster in AIC_KUBECTL.
+if [ -z "${AIC_KUBECTL:-}" ]; then
+  # shellcheck source=/dev/null
+  . "$(dirname "$0")/context.sh"
+  fix_context
+fi
 
 action=do_$(echo "${1:-}" | tr - _)
 command -v "$action" >/dev/null || fail 'unknown command; see the top of this script'

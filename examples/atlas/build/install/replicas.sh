@@ -2,6 +2,9 @@
 # Passes the number of replicas between this bundle and its autoscalers, without changing it.
 # Run it before you apply or push the workloads. It is safe to run again.
 set -eu
+# shellcheck source=/dev/null
+. "$(dirname "$0")/context.sh"
+fix_context
 
 # resource API_VERSION KIND: prints the name of a kind for kubectl.
 resource() {

@@ -13,6 +13,10 @@ results=${RESULTS:-results}
 deadline=${DEADLINE:-900}
 pods='' kind='' empty=
 
+# shellcheck source=/dev/null
+. "$here/../install/context.sh"
+fix_context
+
 k() { kubectl --namespace aic-acceptance "$@"; }
 
 fail() {
@@ -64,7 +68,7 @@ start_pods() {
   stop_pods
   kind=$1
   use_namespace
-  trap stop_pods EXIT
+  trap 'stop_pods; release_context' EXIT
   trap 'exit 130' INT TERM
   k apply --server-side -f "$here/$kind"
   sets=$(k get daemonsets -o name)

@@ -7,7 +7,7 @@
 # shellcheck disable=SC2016 # The awk programs have their own variables.
 # shellcheck disable=SC2154 # survey.sh and plan.sh set the variables.
 
-# submit apply|share|create|pods TABLE: appends the accepted objects to the table `accepted`, and the server's
+# submit apply|share|helm|create|pods TABLE: appends the accepted objects to the table `accepted`, and the server's
 # warnings to `warnings`. The table `refused` gets the key and the reason of each other object.
 submit() {
   [ -s "$work/$2" ] || return 0
@@ -27,6 +27,7 @@ submit_together() {
   case $1 in
     apply) set -- apply --server-side --force-conflicts ;;
     share) set -- apply --server-side ;;
+    helm) set -- apply --server-side --field-manager=helm ;;
     create) set -- create ;;
     pods) set -- create --validate=false ;;
   esac
@@ -38,11 +39,10 @@ submit_together() {
 # Whether a refusal says that something is missing which a later step or an operator creates.
 awaits_pending() {
   case $1 in *'serviceaccount "default" not found'* | *'status unknown for quota'*) return 0 ;; esac
-  reason=$1 table 'index(ENVIRON["reason"], "\"" $5 "\" not found") || index(ENVIRON["reason"], "name " $5 " was found") { found = 1 }
-    END { exit !found }' "$work/pending"
+  reason=$1 has pending 'index(ENVIRON["reason"], "\"" $NAME "\" not found") || index(ENVIRON["reason"], "name " $NAME " was found")'
 }
 
-has_pending_addon() { grep -Eq '^(release|customresourcedefinition|subscription\.operators)' "$work/pending"; }
+has_pending_addon() { has pending 'is_release() || is_definition() || $TYPE ~ /^subscription\.operators/'; }
 
 # judge CHECK KEY SUBJECT REASON: records a refusal. It fails if a later attempt can succeed.
 judge() {
@@ -68,11 +68,11 @@ judge() {
 try_objects() {
   [ -s "$work/untried-objects" ] || return 0
   table 'BEGIN { load("kinds", kinds); load("versions", versions); load("pending", pending) } {
-    lacks_namespace = ("namespace/" $4) in pending && cell(pending["namespace/" $4], 13) == "absent"
-    print ($3 in kinds && $6 in versions ? lacks_namespace ? "later" : "now" : "unserved"), $0
+    lacks_namespace = cell(pending["namespace/" $NAMESPACE], STATE) == "absent"
+    print ($TYPE in kinds && $API_VERSION in versions ? lacks_namespace ? "later" : "now" : "unserved"), $0
   }' "$work/untried-objects" >"$work/sorted"
 
-  for list in untried-objects to-apply to-create refused; do : >"$work/$list"; done
+  clear_tables untried-objects to-apply to-create refused
   while IFS=$tab read -r when row; do
     case $when in
       later) printf '%s\n' "$row" >>"$work/untried-objects" ;;
@@ -86,16 +86,9 @@ try_objects() {
   cat "$work/to-apply" "$work/to-create" >"$work/tried"
 
   while IFS=$tab read -r key reason; do
-    row=$(key=$key table '$1 == ENVIRON["key"] { print; exit }' "$work/tried")
+    row=$(key=$key table '$KEY == ENVIRON["key"] { print; exit }' "$work/tried")
     judge_object "$row" "$reason" || printf '%s\n' "$row" >>"$work/untried-objects"
   done <"$work/refused"
-}
-
-# fields ROW: sets a variable for each cell.
-fields() {
-  IFS=$tab read -r key title type namespace _ api_version _ _ _ _ _ unit state <<END
-$1
-END
 }
 
 report_unserved() {
@@ -120,16 +113,11 @@ choose_request() {
   if is_recreated; then state=absent; fi
 
   if [ "$state" = unreadable ] || is_recreated || ! may patch "$resource" "$namespace"; then
-    case $state in
-      absent | unreadable) request=create ;;
-      *) request='' missing_right=change ;;
-    esac
+    if is_unseen "$state"; then request=create; else request='' missing_right=change; fi
   else
     request=apply
   fi
-  case $state in
-    absent | unreadable) may create "$resource" "$namespace" || request='' missing_right=create ;;
-  esac
+  if is_unseen "$state" && ! may create "$resource" "$namespace"; then request='' missing_right=create; fi
 
   if [ -n "$request" ]; then
     printf '%s\n' "$1" >>"$work/to-$request"
@@ -161,49 +149,95 @@ judge_object() {
   judge dry-run "$key" "$title" "$2"
 }
 
+# Writes the table `applied`, with the objects that a later step applies.
+find_applied() {
+  table 'is_applied_later($UNIT) { print $KEY }' "$work/objects" >"$work/applied"
+
+  # A rollout applies single workloads and files.
+  for part in $applies; do
+    if part=$part has units '$UNIT_NAME == ENVIRON["part"]'; then continue; fi
+    if [ -d "$bundle/$part" ]; then form='directory'; elif [ -f "$bundle/$part" ]; then form='file'; else continue; fi
+
+    render "$form" "$part" >"$work/manifests" </dev/null
+    read_manifests "$part" "$work/manifests" >>"$work/applied"
+  done
+}
+
 # Somebody may have changed a field of our object, which then belongs to them.
 find_conflicts() {
-  table '$7 == "script" && $8 != "force" { print $2 }' "$work/units" >"$work/sharing"
-  table 'BEGIN { load("accepted", accepted); load("sharing", sharing) }
-    $1 in accepted && $12 in sharing && $13 ~ /^(ours|renamed|earlier|adopted)$/' "$work/changes" >"$work/to-share"
+  table 'BEGIN { load("accepted", accepted); load("units", units, UNIT_NAME) }
+    cell(units[$UNIT], INSTALLER) != "script" || cell(units[$UNIT], ROLE) == "force" { next }
+    $KEY in accepted && is_owned($STATE) && $STATE != "taken"' "$work/changes" >"$work/to-share"
   : >"$work/refused"
   submit share to-share
+  [ -s "$work/refused" ] || return 0
 
+  find_applied
   while IFS=$tab read -r key reason; do
-    fields "$(key=$key table '$1 == ENVIRON["key"]' "$work/to-share")"
+    fields "$(key=$key table '$KEY == ENVIRON["key"]' "$work/to-share")"
     conflicts=${reason%%Please review*}
 
     # replicas.sh takes this field from an autoscaler.
-    case $conflicts in *' 1 conflict'*.spec.replicas*) if [ -e "$here/replicas.sh" ]; then continue; fi ;; esac
+    case $conflicts in *' 1 conflict'*.spec.replicas*) if is_taken_from_autoscaler; then continue; fi ;; esac
     text="Somebody else has changed $title: ${conflicts#*: }"
     advice="Make the same change in the design, or overwrite it with: sh install/owned.sh apply $unit --new-jobs --force-conflicts"
-
-    # install.sh applies every object, but a rollout may leave this one alone.
-    if [ -n "${AIC_PLAN:-}" ]; then problem dry-run "$key" "$text" "$advice"; else note "$text $advice"; fi
+    if key=$key has applied '$KEY == ENVIRON["key"]'; then problem dry-run "$key" "$text" "$advice"; else note "$text $advice"; fi
   done <"$work/refused"
+}
+
+is_taken_from_autoscaler() {
+  [ -e "$here/replicas.sh" ] && grep -Eq "^keep_autoscaler [^ ]* ${title%% *} $namespace $name none\$" "$here/replicas.sh" || return
+  case $conflicts in *'with "kubectl"'*) return 1 ;; esac
+}
+
+# Writes the table `edited`: the jobs that were submitted with other settings.
+find_edited_jobs() {
+  table 'is_job() && !is_unseen($STATE) && !is_among($KEY, ENVIRON["recreated"])' "$work/objects" >"$work/jobs"
+  clear_tables edited unstamped refused
+  while IFS= read -r row; do
+    stamp=$(printf '%s\n' "$row" | table '{ print $STAMP }' -)
+    case $stamp in
+      -) printf '%s\n' "$row" >>"$work/unstamped" ;;
+      "$(checksum_of_job "$row")") ;;
+      *) printf '%s\n' "$row" >>"$work/edited" ;;
+    esac
+  done <"$work/jobs"
+
+  # Another program has submitted these. If a controller has changed them too, an edit cannot be told.
+  submit share unstamped
+  table 'BEGIN { load("accepted", accepted); load("refused", refused); load("objects-live", live) }
+    $KEY in accepted { if (cell(accepted[$KEY], CONTENT) != cell(live[$KEY], CONTENT)) print >>path("edited"); next }
+    refused[$KEY] ~ /immutable/ || refused[$KEY] ~ /conflicts? with "kubectl"/ { print >>path("edited"); next }
+    { print "Whether " $TITLE " was edited since it was submitted." }' "$work/unstamped" >>"$work/unchecked"
 }
 
 # Pods
 
-# read_pods TABLE: writes the table `untried-pods`. Its columns are the key, title, type and
-# namespace of the pod's owner, the three names that admission looks up, the metadata, the volumes
-# and the other fields of the pod, and the unit.
+# The columns of the table `untried-pods`. The first four describe the pod's owner, as in a table of objects.
+name_columns KEY TITLE TYPE NAMESPACE ACCOUNT PRIORITY_CLASS RUNTIME_CLASS POD_METADATA POD_VOLUMES POD_FIELDS POD_UNIT
+
+# read_pods TABLE: writes the table `untried-pods`.
 read_pods() {
   : >"$work/untried-pods"
-  table '$4 != "-" && index($11, "\"containers\": [")' "$work/$1" >"$work/owners"
+  table '$NAMESPACE != "-" && index($CONTENT, "\"containers\": [")' "$work/$1" >"$work/owners"
   [ -s "$work/owners" ] || return 0
 
   documents "$work/owners" >"$work/documents"
   kubectl label --local --overwrite -f "$work/documents" "$mark=$design" "$(output pods)" >"$work/rows" </dev/null
   identify <"$work/rows" >"$work/templates"
   table 'BEGIN { load("owners", owners) }
-    $1 != "pod" { key = $1; owner = $1 OFS $2 OFS $3 OFS $4; claims = $11; unit = cell(owners[key], 12); next }
+    $1 != "pod" { key = $KEY; owner = $KEY OFS $TITLE OFS $TYPE OFS $NAMESPACE; claims = $CONTENT; next }
+    {
+      sub(/^pod/, owner)
+      $POD_VOLUMES = claims $POD_VOLUMES
+      $POD_UNIT = cell(owners[key], UNIT)
+    }
 
     # Kueue adds a gate to the pods of a queued workload, and admission policies look for it.
-    index(owners[key], "kueue.x-k8s.io/queue-name\":") && !index($7, "\"schedulingGates\"") {
-      $7 = $7 "schedulingGates: [{name: \"kueue.x-k8s.io/topology\"}],"
+    index(owners[key], "kueue.x-k8s.io/queue-name\":") && !index($POD_FIELDS, "\"schedulingGates\"") {
+      $POD_FIELDS = $POD_FIELDS "schedulingGates: [{name: \"kueue.x-k8s.io/topology\"}],"
     }
-    { print owner, $2, $3, $4, $5, claims $6, $7, unit }' "$work/templates" >"$work/untried-pods"
+    { print }' "$work/templates" >"$work/untried-pods"
 }
 
 # Tries the rows of `untried-pods` whose namespace exists. If a pod names something that is still
@@ -211,13 +245,13 @@ read_pods() {
 try_pods() {
   [ -s "$work/untried-pods" ] || return 0
   mv "$work/untried-pods" "$work/waiting-pods"
-  for list in untried-pods creatable refused; do : >"$work/$list"; done
+  clear_tables untried-pods creatable refused
 
   while IFS= read -r row; do
     IFS=$tab read -r key title _ namespace _ <<END
 $row
 END
-    if grep -q "^namespace/$namespace$tab.*${tab}absent\$" "$work/pending"; then
+    if namespace=$namespace has pending '$KEY == "namespace/" ENVIRON["namespace"] && $STATE == "absent"'; then
       printf '%s\n' "$row" >>"$work/untried-pods"
     elif may create pods "$namespace"; then
       printf '%s\n' "$row" >>"$work/creatable"
@@ -226,25 +260,28 @@ END
     fi
   done <"$work/waiting-pods"
 
-  # The key of a row is its number, and its state says which names the pod lacks.
+  # The key of a row is its number, its name is its owner's key, and its state says which names the pod lacks.
   table 'BEGIN { load("pending", pending) }
     function named(field, name, key) {
       if (name == "-") return ""
-      if (key in pending && cell(pending[key], 13) == "absent") { omitted = omitted "|" field; return "" }
+      if (cell(pending[key], STATE) == "absent") { omitted = omitted "|" field; return "" }
       return field "Name: \"" name "\", "
     }
     {
       omitted = ""
-      names = named("serviceAccount", $5, "serviceaccount/" $4 "/" $5) \
-        named("priorityClass", $6, "priorityclass.scheduling.k8s.io/" $6) named("runtimeClass", $7, "runtimeclass.node.k8s.io/" $7)
-      name = $1; sub(/.*\//, "", name)
-      pod = "{apiVersion: v1, kind: Pod, metadata: {generateName: \"" name "-\", namespace: \"" $4 "\", " $8 "}, " \
-        "spec: {" names "volumes: [" $9 "], " $10 "}}"
-      print NR, $2, $3, $4, $1, "v1", "-", "-", "-", "-", pod, $11, (omitted == "" ? "-" : substr(omitted, 2))
+      names = named("serviceAccount", $ACCOUNT, "serviceaccount/" $NAMESPACE "/" $ACCOUNT) \
+        named("priorityClass", $PRIORITY_CLASS, "priorityclass.scheduling.k8s.io/" $PRIORITY_CLASS) \
+        named("runtimeClass", $RUNTIME_CLASS, "runtimeclass.node.k8s.io/" $RUNTIME_CLASS)
+      name = $KEY; sub(/.*\//, "", name)
+      pod = "{apiVersion: v1, kind: Pod, metadata: {generateName: \"" name "-\", namespace: \"" $NAMESPACE "\", " $POD_METADATA "}, " \
+        "spec: {" names "volumes: [" $POD_VOLUMES "], " $POD_FIELDS "}}"
+
+      $NAME = $KEY; $KEY = NR; $CONTENT = pod; $STATE = omitted == "" ? "-" : substr(omitted, 2)
+      print
     }' "$work/creatable" >"$work/pods"
   submit pods pods
 
-  table 'BEGIN { load("refused", refused) } { print $1, $2, $3, $4, $5, $13, ($1 in refused ? cell(refused[$1], 2) : "-") }' \
+  table 'BEGIN { load("refused", refused) } { print $KEY, $TITLE, $TYPE, $NAMESPACE, $NAME, $STATE, ($KEY in refused ? cell(refused[$KEY], 2) : "-") }' \
     "$work/pods" >"$work/verdicts"
   while IFS=$tab read -r number title type namespace key omitted reason; do
     judge_pod || sed -n "${number}p" "$work/creatable" >>"$work/untried-pods"
@@ -273,19 +310,16 @@ judge_refused_pod() {
   fi
 
   # So can a setting that a later step replaces.
-  if namespace=$namespace table '
-    $1 == "namespace/" ENVIRON["namespace"] || kind_of($2) ~ /^(SecurityContextConstraints|MutatingAdmissionPolicy)$/ { found = 1 }
-    $4 == ENVIRON["namespace"] && (kind_of($2) == "LimitRange" || kind_of($2) == "ResourceQuota" && $13 != "absent") { found = 1 }
-    kind_of($2) ~ /^ValidatingAdmissionPolicy/ && $13 != "absent" { found = 1 }
-    END { exit !found }' "$work/pending"; then
+  if namespace=$namespace has pending '
+    $KEY == "namespace/" ENVIRON["namespace"] || is_kind("SecurityContextConstraints|MutatingAdmissionPolicy") ||
+    $NAMESPACE == ENVIRON["namespace"] && (is_kind("LimitRange") || is_kind("ResourceQuota") && $STATE != "absent") ||
+    is_kind("ValidatingAdmissionPolicy(Binding)?") && $STATE != "absent"'; then
     return 1
   fi
 
   # The generated policies have judged the workload, and expect the fields that its controller adds.
-  if [ "$type" != pod ] && reason=$reason table '
-    kind_of($2) == "ValidatingAdmissionPolicy" && $12 != "kubernetes/workloads" &&
-      index(ENVIRON["reason"], "Policy \047" $5 "\047") { found = 1 }
-    END { exit !found }' "$work/objects"; then
+  if [ "$type" != pod ] && reason=$reason has objects '
+    is_kind("ValidatingAdmissionPolicy") && $UNIT != "kubernetes/workloads" && index(ENVIRON["reason"], "Policy \047" $NAME "\047")'; then
     unchecked "The exact pods of $title, because their controller adds the queue."
     return
   fi
@@ -297,7 +331,7 @@ judge_refused_pod() {
 # them, in the warnings about their owner.
 read_warnings() {
   unchecked "The pods in namespace $3, because you may not create pods there. Their workloads were tried instead."
-  key=$1 table '$1 == ENVIRON["key"]' "$work/objects" >"$work/single"
+  key=$1 table '$KEY == ENVIRON["key"]' "$work/objects" >"$work/single"
   : >"$work/warnings"
   submit_together apply "$work/single" || submit_together create "$work/single" || return 0
   [ -s "$work/warnings" ] || return 0

@@ -3,6 +3,10 @@
 # shellcheck disable=SC2016 # The awk programs have their own variables.
 # shellcheck disable=SC2154 # survey.sh and plan.sh set the variables.
 
+# The columns of needs.tsv, and of the table `unmet`.
+name_columns NEED_KIND NEED_NAMESPACE NEED_NAME NEED_VALUE NEED_DUE NEED_USERS
+name_columns UNMET_CHECK UNMET_KEY UNMET_TEXT UNMET_ADVICE UNMET_DUE UNMET_USERS
+
 functions=$functions'
 function is_used_by(users, rows,    words, i) {
   for (i = split(users, words, " "); i > 0; i--) if (words[i] in rows) return 1
@@ -12,7 +16,7 @@ function is_used_by(users, rows,    words, i) {
 # Writes the table `unmet`, and a row of `expected` for each missing object.
 check_needs() {
   : >"$work/unmet"
-  table 'BEGIN { load("objects", objects) } NR > 1 && is_used_by($6, objects)' "$here/needs.tsv" >"$work/needs"
+  table 'BEGIN { load("objects", objects) } NR > 1 && is_used_by($NEED_USERS, objects)' "$here/needs.tsv" >"$work/needs"
 
   while IFS=$tab read -r kind namespace name value due users advice _; do
     subject="$kind ${namespace#-}/$name"
@@ -35,8 +39,10 @@ unmet() { printf '%s\t%s\t%s\t%s\t%s\t%s\n' "$1" "$2" "$3" "$advice" "$due" "$us
 # A need stops only a change that depends on it now.
 report_needs() {
   table 'BEGIN { load("changes", changes) }
-    $5 != "addon" { print $1, $2, $3, $4, ($5 == "before" && is_used_by($6, changes) ? "stops" : "waits") }' \
-    "$work/unmet" >"$work/reported"
+    $UNMET_DUE != "addon" {
+      stops = $UNMET_DUE == "before" && is_used_by($UNMET_USERS, changes)
+      print $UNMET_CHECK, $UNMET_KEY, $UNMET_TEXT, $UNMET_ADVICE, (stops ? "stops" : "waits")
+    }' "$work/unmet" >"$work/reported"
 
   while IFS=$tab read -r check key text advice effect; do
     if [ "$effect" = stops ]; then problem "$check" "$key" "$text" "$advice"; else note "$text $advice"; fi
@@ -44,9 +50,11 @@ report_needs() {
 }
 
 check_api() {
-  if ! cut -f 2 "$work/kinds" | grep -qxF "$name"; then
-    unmet needs "api/$name" "The cluster does not serve $name."
-  fi
+  if wanted=$name has kinds '$RESOURCE == ENVIRON["wanted"]'; then return; fi
+
+  echo "$name" >"$work/types"
+  require_answers types
+  wanted=$name has kinds '$RESOURCE == ENVIRON["wanted"]' || unmet needs "api/$name" "The cluster does not serve $name."
 }
 
 print_users() { [ "$users" = - ] || printf ' It is named by %s.' "$(echo "$users" | cut -d ' ' -f 1-3 | sed 's/ /, /g')"; }
@@ -60,7 +68,8 @@ check_object() {
       [ "$due" != before ] || advice="Create it, or correct the design.$(print_users)"
       unmet needs "$key" "$subject does not exist."
       # A dry run would only repeat that the object is missing.
-      printf '%s\t%s\t%s\t%s\t%s\t-\t-\t-\t-\t-\t-\t-\tabsent\n' "$key" "$subject" "$value" "$namespace" "$name" >>"$work/expected"
+      type=$value kind=$kind namespace=$namespace name=$name table \
+        'BEGIN { print_row(ENVIRON["type"], ENVIRON["kind"], ENVIRON["namespace"], ENVIRON["name"], "-", "absent") }' >>"$work/expected"
       ;;
   esac
 }
@@ -68,7 +77,7 @@ check_object() {
 # read_nodes SELECTOR JSONPATH: writes the table `nodes`. If $value names nodes, it has only those.
 read_nodes() {
   query "$work/nodes" nodes --selector "${1#-}" -o "jsonpath={range .items[*]}{.metadata.name}{'\t'}$2{'\n'}{end}"
-  case $value in *node/*) value=$value keep nodes 'index(" " ENVIRON["value"] " ", " node/" $1 " ")' ;; esac
+  case $value in *node/*) value=$value rewrite nodes 'index(" " ENVIRON["value"] " ", " node/" $1 " ")' ;; esac
 }
 
 # The name is a label selector. The value has the words RESOURCE=AMOUNT and node/NAME.
@@ -81,9 +90,11 @@ check_nodes() {
   fi
 
   if table '
-    function number(quantity) {
-      if (!match(quantity, /[kKMGT]/)) return quantity + 0
-      return quantity * (quantity ~ /i$/ ? 1024 : 1000) ^ index("KMGT", toupper(substr(quantity, RSTART, 1)))
+    function number(quantity,    amount, power) {
+      amount = quantity + 0
+      if (!match(quantity, /[kKMGT]/)) return amount
+      for (power = index("KMGT", toupper(substr(quantity, RSTART, 1))); power > 0; power--) amount *= quantity ~ /i$/ ? 1024 : 1000
+      return amount
     }
     {
       split("", has)
@@ -107,8 +118,8 @@ check_nodes() {
 }
 
 has_autoscaler() {
-  if grep -q "^nodepool\.karpenter\.sh$tab" "$work/kinds"; then return; fi
-  query "$work/one" configmap cluster-autoscaler-status --namespace kube-system --ignore-not-found -o name
+  if has kinds '$RESOURCE == "nodepools.karpenter.sh"'; then return; fi
+  query "$work/one" configmap cluster-autoscaler-status --namespace kube-system -o name
   [ -s "$work/one" ]
 }
 

@@ -4,13 +4,15 @@
 #
 # Usage: plan.sh [OPTION...]
 #   --adopt OBJECT       Take over an object or a release, such as service/shop/api or release/monitoring/grafana.
-#   --skip CHECK         Skip rights, needs, nodes, dry-run or pods. CHECK:OBJECT skips it for one object.
+#   --skip CHECK         Skip rights, needs, nodes, charts, dry-run or pods. CHECK:OBJECT skips it for one object.
 #   --no-workloads       Leave out kubernetes/workloads.
 #   --gpu-test           Include the objects of the GPU test.
 #   --mark               If the plan passes, mark the adopted objects and those of the former name.
 #   --renamed-from NAME  The design had this name.
 #   --recreate OBJECT    A later step deletes this object, so try its creation instead of its update.
 #   --earlier OBJECT     The deployed revision has this object or release, which aic 0.7 left without a mark.
+#   --remove RELEASE     A later step uninstalls this release, so another chart may have its objects.
+#   --applies PATH       The later steps apply only the paths with this option, or `infrastructure`, or `nothing`.
 # AIC_ADOPT and AIC_SKIP_CHECKS can list further values of --adopt and --skip.
 # shellcheck disable=SC2016 # The awk programs have their own variables.
 set -eu
@@ -20,18 +22,21 @@ set -eu
 . "$here/needs.sh"
 # shellcheck source=SCRIPTDIR/dry-run.sh
 . "$here/dry-run.sh"
+# shellcheck source=SCRIPTDIR/charts.sh
+. "$here/charts.sh"
 
 usage() {
   [ $# = 0 ] || echo "plan.sh: $*" >&2
-  sed -n '5,14s/^# //p' "$0" >&2
+  sed -n '5,16s/^# //p' "$0" >&2
   exit 2
 }
 
 # install.sh keeps the tables in AIC_PLAN, and continues with `--before UNIT` and `--mark-only`.
-adopt=${AIC_ADOPT:-} skip=${AIC_SKIP_CHECKS:-} earlier='' recreated='' left_out=installer/test marks='' step=''
+adopt=${AIC_ADOPT:-} skip=${AIC_SKIP_CHECKS:-} earlier='' recreated='' removed='' applies=everything
+left_out=installer/test marks='' step=''
 while [ $# -gt 0 ]; do
   case $1 in
-    --adopt | --skip | --renamed-from | --earlier | --recreate | --before) [ $# -gt 1 ] || usage "$1 needs a value" ;;
+    --adopt | --skip | --renamed-from | --earlier | --recreate | --remove | --applies | --before) [ $# -gt 1 ] || usage "$1 needs a value" ;;
   esac
   case $1 in
     --adopt) adopt="$adopt $2" && shift ;;
@@ -39,6 +44,8 @@ while [ $# -gt 0 ]; do
     --renamed-from) former_name=$2 && shift ;;
     --earlier) earlier="$earlier $2" && shift ;;
     --recreate) recreated="$recreated $2" && shift ;;
+    --remove) removed="$removed $2" && shift ;;
+    --applies) applies="${applies#everything} $2" && shift ;;
     --before) step=$2 && shift ;;
     --no-workloads) left_out="$left_out kubernetes/workloads" ;;
     --gpu-test) left_out=${left_out#installer/test} ;;
@@ -50,10 +57,10 @@ while [ $# -gt 0 ]; do
 done
 
 adopt=$(printf '%s' "$adopt" | tr ',\n' '  ') skip=$(printf '%s' "$skip" | tr ',\n' '  ')
-export adopt earlier recreated left_out
+export adopt earlier recreated removed applies left_out step
 for check in $skip; do
   case ${check%%:*} in
-    rights | needs | nodes | dry-run | pods) ;;
+    rights | needs | nodes | charts | dry-run | pods) ;;
     *) usage "there is no check named ${check%%:*}" ;;
   esac
 done
@@ -65,7 +72,7 @@ unchecked() { printf '%s\n' "$1" >>"$work/unchecked"; }
 
 # problem CHECK KEY TEXT ADVICE
 problem() {
-  brief=$(printf '%s' "$2" | sed 's|^\([^./]*\)[^/]*|\1|')
+  brief=$(short_key "$2")
   case " $skip " in
     *" $1 "* | *" $1:$2 "* | *" $1:$brief "*) unchecked "Skipped: $3" ;;
     *) printf '%s\t%s\t%s\n' "$3" "$4" "$1" >>"$work/problems" ;;
@@ -79,7 +86,14 @@ lacks_right() {
   problem rights "$2" "You may not $1 $2$place." "The step for $4 needs this right."
 }
 
-is_controlled() { unit=$1 table '$2 == ENVIRON["unit"] && $7 == "controller" { found = 1 } END { exit !found }' "$work/units"; }
+is_controlled() { wanted=$1 has units '$UNIT_NAME == ENVIRON["wanted"] && $INSTALLER == "controller"'; }
+has_controller() { has units '$INSTALLER == "controller"'; }
+
+functions=$functions'
+function is_applied_later(unit) {
+  if (has_word(ENVIRON["applies"], "everything") || has_word(ENVIRON["applies"], unit)) return 1
+  return has_word(ENVIRON["applies"], "infrastructure") && unit != "kubernetes/workloads"
+}'
 
 # print_list HEADING TABLE
 print_list() {
@@ -103,23 +117,24 @@ stop_at_problems() {
 
 # A GitOps controller owns an add-on through the object that has the add-on's name.
 leave_addons_to_controller() {
-  table '$12 ~ /^install\/(flux|argocd)/ && kind_of($2) ~ /^(HelmRelease|Kustomization|Application)$/ && $13 ~ /^(ours|renamed|earlier|adopted|taken)$/ { print $5 }' \
-    "$work/objects" >"$work/delivered"
-  keep units 'BEGIN { load("delivered", delivered) } !($2 in delivered)'
-  keep objects 'BEGIN { load("delivered", delivered) } !($12 in delivered)'
+  table 'is_delivery() && is_owned($STATE) { print $NAME }' "$work/objects" >"$work/delivered"
+  rewrite units 'BEGIN { load("delivered", delivered) } !($UNIT_NAME in delivered)'
+  rewrite objects 'BEGIN { load("delivered", delivered) } !($UNIT in delivered)'
 }
+
+has_earlier_objects() { has objects '$STATE == "earlier"'; }
 
 # The objects of manifests had no label before aic 0.8. One of them counts as ours only beside other
 # objects of such a release, and if it was applied as we apply it, with the same content.
 recognize_manifests() {
-  grep -q "${tab}earlier\$" "$work/objects" || return 0
-  table '$13 == "foreign" && $8 != "aic" && $10 ~ /,Apply:(kubectl|kustomize-controller|argocd-controller),/' \
-    "$work/objects" >"$work/candidates"
-  table '!is_job($2)' "$work/candidates" >"$work/to-apply"
+  has_earlier_objects || return 0
+  table '$STATE == "foreign" && $MANAGED_BY != "aic" && was_applied_like_ours()' "$work/objects" >"$work/candidates"
+  table '!is_job()' "$work/candidates" >"$work/to-apply"
   submit apply to-apply
 
-  keep objects 'BEGIN { load("candidates", candidates); load("accepted", accepted); load("live", live) }
-    $1 in candidates && (is_job($2) || is_among($1, ENVIRON["earlier"]) || $1 in accepted && cell(accepted[$1], 11) == cell(live[$1], 11)) { $13 = "earlier" }
+  rewrite objects 'BEGIN { load("candidates", candidates); load("accepted", accepted); load("objects-live", live) }
+    { is_same = $KEY in accepted && cell(accepted[$KEY], CONTENT) == cell(live[$KEY], CONTENT) }
+    $KEY in candidates && (is_same || is_job() || is_among($KEY, ENVIRON["earlier"])) { $STATE = "earlier" }
     { print }'
   : >"$work/accepted"
 }
@@ -139,13 +154,13 @@ same_values() {
 
 # Whether an unmarked release is from one of our bundles.
 is_earlier_release() {
-  case " $earlier " in *" $key "*) if grep -q "${tab}earlier\$" "$work/objects"; then return; fi ;; esac
+  if has_word "$earlier" "$key" && has_earlier_objects; then return; fi
   [ "$repository" = - ] || grep -qxF "CHART: $chart" "$work/metadata" || return
-  if grep -q "^namespace/$namespace$tab.*${tab}earlier\$" "$work/objects"; then return; fi
+  if namespace=$namespace has objects '$KEY == "namespace/" ENVIRON["namespace"] && $STATE == "earlier"'; then return; fi
 
   same_values "$namespace" "$name" || return
-  grep -q "${tab}earlier\$" "$work/objects" && return
-  grep -Eq "$tab(ours|adopted)\$" "$work/objects" && [ "${planned_values##*values: }" != '{}' ]
+  has_earlier_objects && return
+  has objects '$STATE == "ours" || $STATE == "adopted"' && [ "${planned_values##*values: }" != '{}' ]
 }
 
 is_release_current() {
@@ -167,25 +182,22 @@ read_releases() {
   while IFS=$tab read -r form name namespace chart repository version _; do
     [ "$form" = release ] || continue
     key=release/$namespace/$name content=changed
-    look_up_release "$namespace" "$name"
+    look_up release "$namespace" "$name"
 
-    case $state in
-      absent | unreadable) ;;
-      *)
-        helm get metadata "$name" --namespace "$namespace" >"$work/metadata" </dev/null
-        if [ "$state" = foreign ] && is_earlier_release; then state=earlier; fi
-        if is_release_current; then content=unchanged; fi
-        ;;
-    esac
-    printf '%s\tRelease %s\trelease\t%s\t%s\t-\t%s\t-\t-\t-\t%s\t%s\t%s\n' \
-      "$key" "$namespace/$name" "$namespace" "$name" "$owner" "$content" "$name" "$state" >>"$work/releases"
+    if ! is_unseen "$state"; then
+      helm get metadata "$name" --namespace "$namespace" >"$work/metadata" </dev/null
+      cp "$work/metadata" "$work/metadata-$name"
+      if [ "$state" = foreign ] && is_earlier_release; then state=earlier; fi
+      if is_release_current; then content=unchanged; fi
+    fi
+    release_row "$namespace" "$name" "$content" >>"$work/releases"
   done <"$work/units"
   cat "$work/releases" >>"$work/objects"
 }
 
 # Two designs that label one node would remove each other's labels.
 read_nodes_of_others() {
-  grep -q "^nodes$tab" "$work/units" || return 0
+  has units '$FORM == "nodes"' || return 0
   query "$work/rows" nodes --selector "$mark,$mark notin ($design${former_name:+,$former_name})" "$(output origin)"
   [ -s "$work/rows" ] || return 0
 
@@ -197,40 +209,57 @@ read_nodes_of_others() {
   done <"$work/selectors"
 
   identify kubernetes/nodes <"$work/rows" >"$work/marked"
-  table 'BEGIN { load("own", own) } $1 in own' "$work/marked" >>"$work/objects"
+  table 'BEGIN { load("own", own) } $KEY in own' "$work/marked" >>"$work/objects"
 }
 
-# Writes the table `marks`, with the arguments of set_mark. Unlabelled objects come first, because
-# only the old labels of the others vouch for them.
-choose_marks() {
-  for word in $adopt; do
-    word=$word table 'is_among($1, ENVIRON["word"]) { found = 1 } END { exit !found }' "$work/objects" ||
-      note "--adopt $word names nothing in this plan."
-  done
+# The columns of the table `marks`: the order, the arguments of set_mark, and the title.
+name_columns MARK_ORDER MARK_TYPE MARK_NAMESPACE MARK_NAME MARK_ADOPTION MARK_TITLE
 
+# choose_marks TABLE: adds to the table `marks`. Unlabelled objects come first, because only the old
+# labels of the others vouch for them.
+choose_marks() {
   table '
-    $13 ~ /^(foreign|other)$/ && is_among($1, ENVIRON["adopt"]) { print 1, $3, $4, $5, "foreign", $2 }
-    $13 == "earlier" { print ($8 == "aic" ? 2 : 1), $3, $4, $5, "earlier", $2 }
-    $13 == "renamed" { print 2, $3, $4, $5, "-", $2 }' "$work/objects" >"$work/unsorted"
-  sort "$work/unsorted" >"$work/marks"
-  keep objects '$13 ~ /^(foreign|other)$/ && is_among($1, ENVIRON["adopt"]) { $13 = "taken" } { print }'
+    is_foreign($STATE) && is_among($KEY, ENVIRON["adopt"]) { print 1, $TYPE, $NAMESPACE, $NAME, "foreign", $TITLE }
+    $STATE == "earlier" { print ($MANAGED_BY == "aic" ? 2 : 1), $TYPE, $NAMESPACE, $NAME, "earlier", $TITLE }
+    $STATE == "renamed" { print 2, $TYPE, $NAMESPACE, $NAME, "-", $TITLE }' "$work/$1" >>"$work/marks"
+  sort -u -o "$work/marks" "$work/marks"
+  rewrite "$1" 'is_foreign($STATE) && is_among($KEY, ENVIRON["adopt"]) { $STATE = "taken"; $ADOPTION = "foreign"; $STAMP = "-" }
+    $STATE == "earlier" { $ADOPTION = "earlier" }
+    { print }'
+  cat "$work/$1" >>"$work/adoptable"
+}
+
+report_unused_adoptions() {
+  for word in $adopt; do
+    word=$word has adoptable 'is_among($KEY, ENVIRON["word"])' || note "--adopt $word names nothing in this plan."
+  done
 }
 
 # The word `namespaces` covers only the namespaces of workloads and queues.
 advice_for_namespace() {
-  name=$1 table '$1 == "release" && $3 == ENVIRON["name"] { text = $9 == "-" ? "Give the add-on another namespace" : "Add `" $9 "` to `existing`"; exit }
+  name=$1 table '$FORM == "release" && $UNIT_NAMESPACE == ENVIRON["name"] {
+      text = $EXISTING == "-" ? "Give the add-on another namespace" : "Add `" $EXISTING "` to `existing`"
+      exit
+    }
     END { print (text == "" ? "Add `namespaces` to `existing`" : text) }' "$work/units"
 }
 
-report_owners() {
-  table '$13 ~ /^(foreign|other)$/ || $13 == "unreadable" && !is_job($2) || $13 == "taken" && $3 == "namespace" {
-    print $13, short($1), $2, $3, $4, $7, $12 }' "$work/objects" >"$work/collisions"
+advice_for_unit() {
+  wanted=$1 table '$UNIT_NAME == ENVIRON["wanted"] && $EXISTING != "-" { text = "Add `" $EXISTING "` to `existing`" }
+    END { print (ENVIRON["wanted"] == "kubernetes/workloads" ? "Rename the workload" : text == "" ? "Change the design" : text) }' "$here/contents.tsv"
+}
 
-  while IFS=$tab read -r state key title type namespace owner unit; do
-    instead=$(unit=$unit table '$2 == ENVIRON["unit"] && $9 != "-" { print "Add `" $9 "` to `existing`" }' "$work/units")
-    [ "$type" != namespace ] || instead=$(advice_for_namespace "${key#*/}")
-    [ "$unit" != kubernetes/workloads ] || instead='Rename the workload'
-    advice="${instead:-Change the design}, or take it over with --adopt $key."
+# The user may omit the API group of a key.
+short_key() { printf '%s' "$1" | sed 's|^\([^./]*\)[^/]*|\1|'; }
+
+report_owners() {
+  table 'blocks_apply() || $STATE == "taken" && $TYPE == "namespace"' "$work/objects" >"$work/collisions"
+
+  while IFS= read -r row; do
+    fields "$row"
+    key=$(short_key "$key")
+    if [ "$type" = namespace ]; then instead=$(advice_for_namespace "$name"); else instead=$(advice_for_unit "$unit"); fi
+    advice="$instead, or take it over with --adopt $key."
 
     case $state in
       foreign) problem owners "$key" "$title exists, and this design did not create it." "$advice" ;;
@@ -241,11 +270,11 @@ report_owners() {
   done <"$work/collisions"
 
   # No dry run may merge into somebody else's object.
-  keep objects '!($13 ~ /^(foreign|other)$/ || $13 == "unreadable" && !is_job($2) || $3 == "node" && $12 == "kubernetes/nodes")'
+  rewrite objects '!blocks_apply() && $UNIT != "kubernetes/nodes"'
 }
 
 report_adopted_namespace() {
-  if grep -q "${tab}controller$tab" "$work/units"; then
+  if has_controller; then
     problem owners "$key" "A GitOps controller would replace the labels of $title, and restrict all of its pods." "$instead."
   else
     note "$title is adopted. It keeps its labels and gets no quota, and the network policies select only the pods of aic."
@@ -275,7 +304,7 @@ check_other_rights() {
   done <"$work/units"
 
   # An object in a new namespace has no dry run yet.
-  table 'BEGIN { load("kinds", kinds) } $3 in kinds && !seen[$3, $4]++ { print cell(kinds[$3], 2), $4, $12 }' \
+  table 'BEGIN { load("kinds", kinds) } $TYPE in kinds && !seen[$TYPE, $NAMESPACE]++ { print cell(kinds[$TYPE], RESOURCE), $NAMESPACE, $UNIT }' \
     "$work/untried-objects" >"$work/later"
   while IFS=$tab read -r resource namespace unit; do
     is_controlled "$unit" || may create "$resource" "$namespace" || lacks_right create "$resource" "$namespace" "$unit"
@@ -290,50 +319,70 @@ set_marks() {
 
 # The objects that leave the bundle also need the mark, or the rollout could not delete them.
 mark_deployed_revision() {
-  [ -n "$former_name" ] || grep -q "${tab}earlier$tab" "$work/marks" || return 0
-  for key in $earlier; do
-    type=${key%%/*} name=${key##*/} namespace=${key#*/}
-    case $namespace in */*) namespace=${namespace%/*} ;; *) namespace=- ;; esac
-    if [ "$type" = release ]; then look_up_release "$namespace" "$name"; else look_up "$type" "$namespace" "$name"; fi
+  has_unmarked=''
+  if has marks '$MARK_ADOPTION == "earlier"'; then has_unmarked=yes; fi
+  [ -n "$former_name$has_unmarked" ] || return 0
 
-    case $state in
-      renamed) set_mark "$type" "$namespace" "$name" ;;
-      foreign)
-        grep -q "${tab}earlier$tab" "$work/marks" || continue
-        [ "$type" = release ] || grep -Eq ',Apply:(kubectl|kustomize-controller|argocd-controller),' "$work/object" || continue
-        set_mark "$type" "$namespace" "$name" earlier
-        ;;
-    esac
+  for deployed_key in $earlier; do
+    look_up_key "$deployed_key"
+    if is_unseen "$state"; then continue; fi
+    fields "$(cat "$work/object")"
+
+    if [ "$state" = renamed ]; then
+      set_mark "$type" "$namespace" "$name"
+    elif [ "$state" = foreign ] && [ -n "$has_unmarked" ] && has object 'is_release() || was_applied_like_ours()'; then
+      set_mark "$type" "$namespace" "$name" earlier
+    fi
   done
 
-  if [ -n "$former_name" ] && may patch nodes -; then
-    kubectl label nodes --selector "$mark=$former_name" "$mark=$design" --overwrite "$marker" >/dev/null
-  fi
+  # The plan has no row for these.
+  for resource in ${former_name:+nodes customresourcedefinitions}; do
+    may patch "$resource" - || continue
+    kubectl label "$resource" --selector "$mark=$former_name" "$mark=$design" --overwrite "$marker" >/dev/null
+  done
 }
 
 # The plan
 
 # Writes the table `changes`: the objects that are new, or that the dry run has not shown to be equal.
 find_changes() {
-  table 'BEGIN { load("accepted", accepted); load("live", live) }
-    $13 ~ /^(absent|unreadable)$/ { print; next }
-    $3 == "release" { if ($11 == "changed") print; next }
-    is_job($2) && !is_among($1, ENVIRON["recreated"]) { next }
-    !($1 in accepted) || cell(accepted[$1], 11) != cell(live[$1], 11)' "$work/objects" >"$work/changes"
+  table 'BEGIN { load("accepted", accepted); load("objects-live", live) }
+    is_unseen($STATE) { print; next }
+    is_release() { if ($CONTENT == "changed") print; next }
+    is_job() && !is_among($KEY, ENVIRON["recreated"]) { next }
+    !($KEY in accepted) || cell(accepted[$KEY], CONTENT) != cell(live[$KEY], CONTENT)' "$work/objects" >"$work/changes"
 }
 
 # Writes the table `pending`: the changes from the unit $step on, and the missing needs.
 find_pending() {
-  step=$step table 'BEGIN { is_later = ENVIRON["step"] == "" }
-    $2 == ENVIRON["step"] { is_later = 1 } is_later { print $2 }' "$work/units" >"$work/later-units"
-  table 'BEGIN { load("later-units", later) } $12 in later' "$work/changes" >"$work/pending"
+  table 'BEGIN { is_later = ENVIRON["step"] == "" }
+    $UNIT_NAME == ENVIRON["step"] { is_later = 1 } is_later { print $UNIT_NAME }' "$work/units" >"$work/later-units"
+  table 'BEGIN { load("later-units", later) } $UNIT in later' "$work/changes" >"$work/pending"
   cat "$work/expected" >>"$work/pending"
 }
 
-# summarize VERB TABLE COLUMN: prints the number of rows, and their titles by kind.
+# Writes the table `left`: the workloads with our mark that the bundle does not have.
+find_left_workloads() {
+  : >"$work/left"
+  if has_word "$left_out" kubernetes/workloads; then return; fi
+
+  if is_administrator; then
+    echo --all-namespaces >"$work/scopes"
+  else
+    table '$UNIT == "kubernetes/workloads" && $NAMESPACE != "-" && !seen[$NAMESPACE]++ { print "--namespace=" $NAMESPACE }' "$work/wanted" >"$work/scopes"
+  fi
+
+  while read -r scope; do
+    list_objects marked origin "$(served_workloads)" "$scope" --selector "$mark in ($design${former_name:+,$former_name})"
+    [ -n "$is_readable" ] || unchecked 'The workloads that have left the bundle, of the kinds that you may not list.'
+    table 'BEGIN { load("wanted", wanted) } !($KEY in wanted) && $PARENTS == "-" && $NAMESPACE != "aic-acceptance"' "$work/marked" >>"$work/left"
+  done <"$work/scopes"
+}
+
+# summarize VERB TABLE [COLUMN]: prints the number of rows, and their titles by kind.
 summarize() {
-  verb=$1 column=$3 table '
-    { title = $(ENVIRON["column"]); kind = kind_of(title); sub(/^[^ ]* /, "", title) }
+  verb=$1 table '
+    { title = $'"${3:-TITLE}"'; kind = title; sub(/ .*/, "", kind); sub(/^[^ ]* /, "", title) }
     kind == "Release" { releases++ }
     !(kind in names) { order[++kinds] = kind; names[kind] = title; next }
     { names[kind] = names[kind] ", " title }
@@ -347,23 +396,31 @@ summarize() {
 }
 
 print_plan() {
-  table '$13 ~ /^(absent|unreadable)$/' "$work/changes" >"$work/created"
-  table '$13 !~ /^(absent|unreadable)$/' "$work/changes" >"$work/changed"
-  table 'BEGIN { load("changes", changes); while ((getline line <path("marks")) > 0) marked[cell(line, 6)] = 1 }
-    !($1 in changes || $2 in marked)' "$work/objects" >"$work/unchanged"
-  table '$5 != "-"' "$work/marks" >"$work/adopted"
-  table '$5 == "-"' "$work/marks" >"$work/renamed"
+  table 'is_unseen($STATE)' "$work/changes" "$work/definition-changes" >"$work/created"
+  table '!is_unseen($STATE)' "$work/changes" "$work/definition-changes" >"$work/changed"
+  table 'BEGIN { load("changes", changes); load("edited", edited); load("marks", marked, MARK_TITLE) }
+    !($KEY in changes || $KEY in edited || $TITLE in marked)' "$work/objects" >"$work/unchanged"
+  table '$MARK_ADOPTION != "-"' "$work/marks" >"$work/adopted"
+  table '$MARK_ADOPTION == "-"' "$work/marks" >"$work/renamed"
 
-  summarize create created 2
-  summarize change changed 2
-  summarize adopt adopted 6
-  summarize rename renamed 6
-  summarize unchanged unchanged 2
-  ! grep -q "^nodes$tab" "$work/units" || echo '  label      the nodes in kubernetes/nodes'
+  summarize create created
+  summarize change changed
+  summarize delete dropped
+  summarize adopt adopted MARK_TITLE
+  summarize rename renamed MARK_TITLE
+  summarize edited edited
+  summarize removed left
+  summarize unchanged unchanged
+  ! has units '$FORM == "nodes"' || echo '  label      the nodes in kubernetes/nodes'
 
-  untried=$(cat "$work/untried-objects" "$work/untried-pods" | table '!seen[$1]++ { count++ } END { print count + 0 }')
+  [ ! -s "$work/dropped" ] || note 'Helm deletes the objects under "delete", because the upgraded charts no longer have them.'
+  [ ! -s "$work/edited" ] || note 'An edited job keeps running as it was submitted. To submit the new version, delete the job first.'
+  [ ! -s "$work/left" ] ||
+    note 'The workloads under "removed" have the label of this design, but are not in the bundle. They can be copies. Only a rollout deletes a workload, if the deployed bundle has it.'
+
+  untried=$(table '!seen[$KEY]++ { count++ } END { print count + 0 }' "$work/untried-objects" "$work/untried-pods")
   later=' install.sh runs each as soon as it can.'
-  if grep -q "${tab}controller$tab" "$work/units"; then
+  if has_controller; then
     later=''
     note 'install.sh installs only the namespaces, the node labels and the pod network. The GitOps controller applies the rest.'
   fi
@@ -375,30 +432,33 @@ print_plan() {
 plan() {
   print_context
   discover
-  table 'NR > 1 && $7 != "-" && !is_among($2, ENVIRON["left_out"]) && !is_among("installer/" $7, ENVIRON["left_out"])' \
+  table 'NR > 1 && $INSTALLER != "-" && !has_word(ENVIRON["left_out"], $UNIT_NAME) && !has_word(ENVIRON["left_out"], "installer/" $INSTALLER)' \
     "$here/contents.tsv" >"$work/units"
-  for list in accepted refused releases expected; do : >"$work/$list"; done
+  clear_tables accepted refused releases expected marks adoptable
 
-  read_units units
-  read_owners
+  read_units
+  read_owners wanted objects settings
   leave_addons_to_controller
   recognize_manifests
   read_releases
   read_nodes_of_others
-  choose_marks
+  choose_marks objects
   report_owners
   spare_neighbors
 
   # An existing job is never applied again.
-  table '$3 != "release" && (!is_job($2) || $13 ~ /^(absent|unreadable)$/ || is_among($1, ENVIRON["recreated"]))' \
-    "$work/objects" >"$work/untried-objects"
-  table '$13 == "absent" || $3 == "release" && $11 == "changed"' "$work/objects" >"$work/changes"
+  table '!is_release() && (!is_job() || is_unseen($STATE) || is_among($KEY, ENVIRON["recreated"]))' "$work/objects" >"$work/untried-objects"
+  table '$STATE == "absent" || is_release() && $CONTENT == "changed"' "$work/objects" >"$work/changes"
 
   check_needs
   find_pending
   try_objects
   find_changes
   find_conflicts
+  find_edited_jobs
+  find_left_workloads
+  check_charts
+  report_unused_adoptions
   report_needs
   check_other_rights
 
@@ -412,28 +472,30 @@ plan() {
 
 # The exact pods of a step need its ServiceAccounts, so these are created first.
 create_accounts() {
-  table '$11 == ENVIRON["step"] { print "serviceaccount/" $4 "/" $5 }' "$work/untried-pods" >"$work/named"
-  table 'BEGIN { load("named", named) } $1 in named && $12 == ENVIRON["step"] && $13 == "absent"' "$work/changes" >"$work/accounts"
+  table '$POD_UNIT == ENVIRON["step"] { print "serviceaccount/" $NAMESPACE "/" $ACCOUNT }' "$work/untried-pods" >"$work/named"
+  table 'BEGIN { load("named", named) } $KEY in named && $UNIT == ENVIRON["step"] && $STATE == "absent"' "$work/changes" >"$work/accounts"
   [ -s "$work/accounts" ] || return 0
 
   sh "$here/owned.sh" apply "$step" --only-accounts
-  keep changes 'BEGIN { load("accounts", accounts) } $1 in accounts { $12 = "-" } { print }'
+  rewrite changes 'BEGIN { load("accounts", accounts) } $KEY in accounts { $UNIT = "-" } { print }'
 }
 
-# Runs the dry runs that the finished steps have made possible.
+# Runs the checks that the finished steps have made possible.
 continue_plan() {
-  [ -s "$work/untried-objects" ] || [ -s "$work/untried-pods" ] || return 0
-  export step
+  [ -s "$work/untried-objects" ] || [ -s "$work/untried-pods" ] || [ -s "$work/untried-charts" ] || return 0
   create_accounts
   discover
   rm -f "$work/rights"
   find_pending
+  check_waiting_chart
+
   cp "$work/untried-objects" "$work/first-objects"
   cp "$work/untried-pods" "$work/first-pods"
+  cp "$work/problems" "$work/first-problems"
 
   # Admission reads new labels and policies from caches.
   for delay in 2 5 0; do
-    : >"$work/problems"
+    cp "$work/first-problems" "$work/problems"
     cp "$work/first-objects" "$work/untried-objects"
     cp "$work/first-pods" "$work/untried-pods"
     try_objects
@@ -442,22 +504,22 @@ continue_plan() {
     sleep "$delay"
   done
 
-  table '$12 == ENVIRON["step"] { print "The dry run of " $2 ", which needs this step." }' "$work/untried-objects" >>"$work/unchecked"
-  table '$11 == ENVIRON["step"] { print "The exact pods of " $2 ", which need this step or an operator." }' "$work/untried-pods" >>"$work/unchecked"
-  keep untried-objects '$12 != ENVIRON["step"]'
-  keep untried-pods '$11 != ENVIRON["step"]'
+  table '$UNIT == ENVIRON["step"] { print "The dry run of " $TITLE ", which needs this step." }' "$work/untried-objects" >>"$work/unchecked"
+  table '$POD_UNIT == ENVIRON["step"] { print "The exact pods of " $TITLE ", which need this step or an operator." }' "$work/untried-pods" >>"$work/unchecked"
+  rewrite untried-objects '$UNIT != ENVIRON["step"]'
+  rewrite untried-pods '$POD_UNIT != ENVIRON["step"]'
   print_list 'Notes:' notes
   print_list 'Not checked:' unchecked
   [ -s "$work/problems" ] || return 0
 
-  table 'BEGIN { load("later-units", later) } !($12 in later)' "$work/changes" >"$work/done"
+  table 'BEGIN { load("later-units", later) } !($UNIT in later)' "$work/changes" >"$work/done"
   printf '\nThe earlier steps have made these changes:\n' >&2
-  summarize changed "done" 2 >&2
+  summarize changed "done" >&2
   stop_at_problems 'Nothing else was changed'
 }
 
-if [ -n "${AIC_PLAN:-}" ]; then work=$AIC_PLAN; else use_temporary_directory; fi
-for list in problems notes unchecked; do : >"$work/$list"; done
+start "${AIC_PLAN:-}"
+clear_tables problems notes unchecked
 
 if [ -n "$step" ]; then
   continue_plan

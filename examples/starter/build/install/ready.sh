@@ -22,7 +22,10 @@ while [ $# -gt 0 ]; do
 done
 case $timeout in *[!0-9]*) echo "ready.sh: --timeout needs a number of seconds, not $timeout" >&2 && exit 2 ;; esac
 case $only in '' | nodes | addons | devices | infrastructure) ;; *) echo "ready.sh: --only needs nodes, addons, devices or infrastructure, not $only" >&2 && exit 2 ;; esac
-work=$(mktemp -d) && trap 'rm -rf "$work"' EXIT
+# shellcheck source=/dev/null
+. "$(dirname "$0")/context.sh"
+fix_context
+work=$(mktemp -d) && trap 'rm -rf "$work"; release_context' EXIT
 : >"$work/ok"
 
 k() { kubectl --request-timeout=30s --namespace "$namespace" "$@"; }
@@ -160,7 +163,7 @@ is_allowed() {
   server=$(kubectl config view --minify -o 'jsonpath={.clusters[0].cluster.server}')
   own=$(curl -ks --noproxy '*' --max-time 5 -o /dev/null -w '%{local_ip}' "$server" || true)
   echo "$own $*" | awk 'function number(text) { split(text, p, "[./]"); return ((p[1] * 256 + p[2]) * 256 + p[3]) * 256 + p[4] }
-    { for (i = 2; i <= NF; i++) if ($1 $i !~ /:/) { net = number($i); size = 2 ^ (32 - p[5]); found += int(net / size) == int(number($1) / size) } }
+    { for (i = 2; i <= NF; i++) if ($1 $i !~ /:/) { net = number($i); size = 1; for (bit = p[5]; bit < 32; bit++) size *= 2; found += int(net / size) == int(number($1) / size) } }
     END { exit !found }'
 }
 
@@ -268,10 +271,11 @@ expect() {
 }
 
 compare_devices='
-function number(quantity, power) {
-  if (!match(quantity, /[kKMGT]/)) return quantity + 0
-  power = index("KMGT", toupper(substr(quantity, RSTART, 1)))
-  return quantity * (quantity ~ /i$/ ? 1024 : 1000) ^ power
+function number(quantity, amount, power) {
+  amount = quantity + 0
+  if (!match(quantity, /[kKMGT]/)) return amount
+  for (power = index("KMGT", toupper(substr(quantity, RSTART, 1))); power > 0; power--) amount *= quantity ~ /i$/ ? 1024 : 1000
+  return amount
 }
 
 function shown(name, amount) { return name ~ /^hugepages-/ ? sprintf("%.0fMi", amount / 1048576) : amount + 0 }

@@ -25,7 +25,7 @@ pub(super) fn lower(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
         "repositories": repositories(&charts),
         "helmDefaults": {
             "createNamespace": false, "wait": true, "timeout": 1200,
-            "syncArgs": [super::script::mark_option(c)],
+            "syncArgs": [super::script::mark_option(c), "--skip-crds"],
         },
         "releases": releases,
     });
@@ -80,6 +80,9 @@ fn presync_hooks(release: &Release, folders: &[&Release], order: &Order) -> Vec<
                 .map(|command| hook("presync", "kubectl", command.split(' '))),
         );
         hooks.push(apply("presync", &release.chart.name));
+    }
+    if !release.chart.is_definitions() {
+        hooks.push(hook("presync", "sh", ["owned.sh", "apply-crds", &release.chart.name]));
     }
     hooks
 }

@@ -3,7 +3,8 @@
 # stops if that finds a problem. It is safe to run again.
 set -eu
 here=$(dirname "$0")
-cd "$here"
+# shellcheck source=/dev/null
+. "$here/context.sh"
 
 usage() {
   cat <<END
@@ -11,7 +12,7 @@ Usage: install.sh [OPTION...]
   --plan          Compare the bundle with the cluster, and change nothing.
   --yes           Do not ask for confirmation.
   --adopt OBJECT  Take over an object or a release that the plan names. Repeat the option for each.
-  --skip CHECK    Skip the plan's check of rights, needs, nodes, dry-run or pods.
+  --skip CHECK    Skip the plan's check of rights, needs, nodes, charts, dry-run or pods.
   --uninstall     Remove what this design owns, after showing it. Data and the pod network stay.
   --list          List the steps and exit.
   --gpu-test      Run a test job on one GPU of each pool before the workloads start.
@@ -31,7 +32,7 @@ check_programs() {
       echo "install.sh needs $program on the PATH" >&2
       exit 2
     fi
-  done <needs.tsv
+  done <"$here/needs.tsv"
 }
 
 confirmed='' list='' gpu_test='' workloads=yes wait=yes only_plan='' uninstall=''
@@ -69,8 +70,8 @@ done
 if [ -n "$uninstall" ]; then
   if [ -n "$list$gpu_test" ] || [ -z "$workloads" ]; then refuse_option; fi
   check_programs
-  if [ -n "$only_plan" ]; then exec sh uninstall.sh --plan; fi
-  exec sh uninstall.sh ${confirmed:+--yes}
+  if [ -n "$only_plan" ]; then exec sh "$here/uninstall.sh" --plan; fi
+  exec sh "$here/uninstall.sh" ${confirmed:+--yes}
 fi
 
 # A webhook can refuse connections for a short time after its operator is ready. With the exit code
@@ -103,9 +104,11 @@ explain() {
 
 if [ -z "$list" ]; then
   check_programs
+  fix_context
+  cd "$here"
   AIC_PLAN=$(mktemp -d)
   export AIC_PLAN
-  trap '[ $? = 0 ] || explain; rm -rf "$AIC_PLAN"' EXIT
+  trap '[ $? = 0 ] || explain; rm -rf "$AIC_PLAN"; release_context' EXIT
   trap 'exit 130' INT TERM
 
   set -- ${gpu_test:+--gpu-test}

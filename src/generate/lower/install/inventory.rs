@@ -106,6 +106,8 @@ fn role(release: &Release) -> String {
         "storage:topolvm.io".into()
     } else if release.wave == Wave::PodNetwork {
         "network".into()
+    } else if crate::plan::objects::owners::of_release(name).is_some() {
+        "force".into()
     } else {
         String::new()
     }

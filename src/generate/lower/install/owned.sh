@@ -4,53 +4,47 @@
 #
 # Usage: owned.sh COMMAND [ARGUMENT...]
 #   apply UNIT [--new-jobs] [--force-conflicts] [--only-accounts]  Apply a directory, a file or an add-on without a release.
+#   apply-crds RELEASE             Create or update the CRDs in the directory crds/ of an add-on's chart.
 #   check OBJECT                   Fail unless the object or release is absent or ours.
-#   delete OBJECT [OPTION...]      Delete an object, or uninstall a release. kubectl gets the options.
-#   delete namespace/NAME [OBJECT...]  Stop at foreign objects. The named objects and releases were ours.
+#   delete OBJECT [OPTION...]      Delete an object, or uninstall a release. The options are those of `kubectl delete`.
+#   delete namespace/NAME [OBJECT...]  Delete a namespace, if it has only the named objects.
+#   delete-parts RELEASE TYPE [OPTION...]  Delete the objects of one type that a release has installed.
 #   release OBJECT...              Give objects or releases up, and protect them from Flux and Argo CD.
 #   set OBJECT SPEC                Merge JSON into the `spec` of an object, until the next apply.
-#   stop-jobs NAMESPACE QUEUE [--all]  Delete the queue's jobs, and with --all also the other jobs of our namespace.
+#   stop-jobs NAMESPACE QUEUE [--all] [--scheduler=NAME]  Delete the jobs of a queue, or of `*`. --all adds Kueue's default queue.
 # OBJECT is TYPE/NAME or TYPE/NAMESPACE/NAME, such as deployment/shop/api or release/monitoring/grafana.
 # shellcheck disable=SC2016 # The awk programs have their own variables.
 # shellcheck disable=SC2317,SC2329 # The last line calls the functions by name.
 set -eu
 # shellcheck source=SCRIPTDIR/survey.sh
 . "$(dirname "$0")/survey.sh"
-# shellcheck source=SCRIPTDIR/dependents.sh
-. "$here/dependents.sh"
-
-changeable='ours|earlier|adopted|taken'
+# shellcheck source=SCRIPTDIR/gate.sh
+. "$here/gate.sh"
 
 usage() {
-  sed -n '5,13s/^# //p' "$0" >&2
+  [ $# = 0 ] || echo "owned.sh: $*" >&2
+  sed -n '5,15s/^# //p' "$0" >&2
   exit 2
 }
 
-# find_object OBJECT: sets $type, $namespace, $name and $state.
+# find_object OBJECT: sets $state, and the other fields if the object exists.
 find_object() {
-  case $1 in
-    */*/*) namespace=${1#*/} namespace=${namespace%%/*} ;;
-    */*) namespace=- ;;
-    *) usage ;;
-  esac
-  type=${1%%/*} name=${1##*/}
-
-  if [ "$type" = release ]; then look_up_release "$namespace" "$name"; else look_up "$type" "$namespace" "$name"; fi
+  case $1 in */*) ;; *) usage ;; esac
+  look_up_key "$1"
   [ "$state" != unreadable ] || fail "Nothing was changed, because you may not read $1, so its owner is not known."
+  [ "$state" = absent ] || fields "$(cat "$work/object")"
 }
 
 # is_changeable OBJECT VERB: says why it leaves somebody else's object alone.
 is_changeable() {
-  case $state in
-    absent) return 1 ;;
-    foreign | other) echo "$1 was not $2, because it does not belong to the design $design." && return 1 ;;
-  esac
+  if is_foreign "$state"; then echo "$1 was not $2, because it does not belong to the design $design."; fi
+  is_owned "$state"
 }
 
 do_check() {
   [ $# = 1 ] || usage
   find_object "$1"
-  case $state in foreign | other) fail "$1 does not belong to the design $design. Run install/install.sh --plan." ;; esac
+  if is_foreign "$state"; then fail "$1 does not belong to the design $design. Run install/install.sh --plan."; fi
 }
 
 do_set() {
@@ -58,7 +52,8 @@ do_set() {
   find_object "$1"
   is_changeable "$1" changed || return 0
 
-  kubectl patch "$type" "$name" -n "$namespace" --type merge --field-manager aic-rollout --patch "{\"spec\": $2}"
+  kubectl patch "$type" "$name" -n "$namespace" --type merge --field-manager aic-rollout \
+    --patch "{\"metadata\": {\"uid\": \"$uid\"}, \"spec\": $2}"
   # A controller's update can reorder the managers between the query and the patch.
   for _ in 1 2 3 4 5; do
     if forget_manager 2>"$work/error"; then return 0; fi
@@ -81,7 +76,7 @@ forget_manager() {
 # Applying
 
 select_unit() {
-  unit=$1 table '$2 == ENVIRON["unit"] && $1 ~ /^(directory|file|overlay|remote|definitions)$/' "$here/contents.tsv" >"$work/units"
+  unit=$1 table '$UNIT_NAME == ENVIRON["unit"] && $FORM ~ /^(directory|file|overlay|remote|definitions)$/' "$here/contents.tsv" >"$work/units"
   [ ! -s "$work/units" ] || return 0
 
   if [ -d "$bundle/$1" ]; then
@@ -107,17 +102,17 @@ do_apply() {
     esac
   done
 
-  read_units units
-  [ -z "$only_accounts" ] || keep wanted '$3 == "serviceaccount"'
-  read_owners
-  others=$(table '$13 ~ /^(foreign|other)$/ || $13 == "unreadable" && !is_job($2) { print "  " $2 }' "$work/objects")
+  read_units
+  [ -z "$only_accounts" ] || rewrite wanted '$TYPE == "serviceaccount"'
+  read_owners wanted objects
+  others=$(table 'blocks_apply() { print "  " $TITLE }' "$work/objects")
   if [ -n "$others" ]; then
     printf 'Nothing was applied, because these objects are not known to belong to the design %s:\n%s\n' "$design" "$others" >&2
     echo 'Run install/install.sh --plan.' >&2
     exit 3
   fi
 
-  table '$13 == "earlier" { print $3, $4, $5 }' "$work/objects" >"$work/marks"
+  table '$STATE == "earlier" { print $TYPE, $NAMESPACE, $NAME }' "$work/objects" >"$work/marks"
   while IFS=$tab read -r type namespace name; do
     set_mark "$type" "$namespace" "$name" earlier
   done <"$work/marks"
@@ -125,36 +120,70 @@ do_apply() {
 
   # Controllers change fields of a job, such as its parallelism, so applying it again would fail.
   if [ -n "$keeps_jobs" ]; then
-    table 'is_job($2) && $13 !~ /^(absent|unreadable)$/ {
-      print $2 " was submitted earlier. To run it again or to change it, delete it first." }' "$work/objects"
-    keep objects '!is_job($2) || $13 ~ /^(absent|unreadable)$/'
+    table 'is_job() && !is_unseen($STATE) {
+      print $TITLE " was submitted earlier. To run it again or to change it, delete it first." }' "$work/objects"
+    rewrite objects '!is_job() || is_unseen($STATE)'
   fi
+  stamp_jobs
   write_objects
+}
+
+stamp_jobs() {
+  table 'is_job()' "$work/objects" >"$work/jobs"
+  while IFS= read -r row; do
+    printf '%s\t%s\n' "${row%%"$tab"*}" "$(checksum_of_job "$row")"
+  done <"$work/jobs" >"$work/checksums"
+
+  rewrite objects 'BEGIN { load("checksums", checksums) }
+    $KEY in checksums { $CONTENT = with_stamp($CONTENT, cell(checksums[$KEY], 2)) }
+    { print }'
+}
+
+# Helm 3 never updates these CRDs, and Helm 4 overwrites anybody's, so Helm gets --skip-crds.
+do_apply_crds() {
+  [ $# = 1 ] || usage
+  render_release "$1" "$here/$1/values.yaml"
+  [ -z "$render_error" ] || fail "The chart of $1 cannot be rendered: $render_error"
+  read_owners rendered-definitions objects
+
+  release=$1 force=--force-conflicts
+  export release
+  table 'is_foreign($STATE) || $STATE == "unreadable" { print $TITLE " stays as it is, because it is not known to belong to this design." }' "$work/objects"
+  rewrite objects 'is_updated_by(ENVIRON["release"]) { $CONTENT = with_stamp($CONTENT, ENVIRON["release"]); print }'
+  write_objects
+
+  table 'is_definition() && $STATE == "absent" { print $KEY }' "$work/objects" >"$work/created"
+  [ ! -s "$work/created" ] || xargs kubectl wait --for=condition=Established --timeout=5m <"$work/created" >/dev/null
 }
 
 write_objects() {
   # Server-side apply needs the right to patch. A user who lacks it can still create an object.
   : >"$work/unpatchable"
-  table 'BEGIN { load("kinds", kinds) } $3 in kinds && $13 == "absent" && !seen[$3, $4]++ { print $3, cell(kinds[$3], 2), $4 }' \
-    "$work/objects" >"$work/new"
+  table 'BEGIN { load("kinds", kinds) } $TYPE in kinds && $STATE == "absent" && !seen[$TYPE, $NAMESPACE]++ {
+    print $TYPE, cell(kinds[$TYPE], RESOURCE), $NAMESPACE }' "$work/objects" >"$work/new"
   while IFS=$tab read -r type resource namespace; do
     may patch "$resource" "$namespace" || printf '%s\n' "$type/$namespace" >>"$work/unpatchable"
   done <"$work/new"
 
-  for list in to-apply to-force to-create; do : >"$work/$list"; done
-  table 'BEGIN { load("unpatchable", unpatchable) } {
-    is_new = $13 == "unreadable" || $13 == "absent" && ($3 "/" $4) in unpatchable
-    print >path(is_new ? "to-create" : $13 == "taken" ? "to-force" : "to-apply")
-  }' "$work/objects"
+  # The API server ignores a resource version when it creates an object, and no stored object has
+  # this one. So the request fails if somebody else has taken the name since it was read.
+  clear_tables to-apply to-force to-create
+  table 'BEGIN { load("unpatchable", unpatchable) }
+    $STATE == "unreadable" || $STATE == "absent" && ($TYPE "/" $NAMESPACE) in unpatchable { print >path("to-create"); next }
+    {
+      $CONTENT = with_metadata($CONTENT, $STATE == "absent" ? "\"resourceVersion\": \"1\"" : "\"uid\": \"" $UID "\"")
+      print >path($STATE == "taken" ? "to-force" : "to-apply")
+    }' "$work/objects"
 
   send to-apply apply --server-side ${force:+"$force"}
   send to-force apply --server-side --force-conflicts
   while IFS= read -r row; do
-    printf '%s\n' "$row" >"$work/single"
-    documents "$work/single" >"$work/documents"
+    printf '%s\n' "$row" | documents - >"$work/documents"
     kubectl create -f "$work/documents" 2>"$work/error" </dev/null && continue
-    grep -q AlreadyExists "$work/error" || fail "$(cat "$work/error")"
-    table '{ print $2 " exists, and stays as it is." }' "$work/single"
+
+    fields "$row"
+    if [ "$state" != unreadable ] || ! grep -q AlreadyExists "$work/error"; then fail "$(cat "$work/error")"; fi
+    echo "$title exists, and stays as it is."
   done <"$work/to-create"
 }
 
@@ -168,36 +197,66 @@ send() {
 
 # Deleting
 
+# read_options OPTION...: sets the gate's variables from the options of `kubectl delete`.
+only_lists=''
+read_options() {
+  while [ $# -gt 0 ]; do
+    option=$1
+    case $option in --cascade | --timeout | --grace-period) case ${2:--} in -*) ;; *) option=$1=$2 && shift ;; esac ;; esac
+    shift
+
+    case $option in
+      --cascade | --cascade=background | --cascade=true) cascade=Background ;;
+      --cascade=foreground) cascade=Foreground ;;
+      --cascade=orphan | --cascade=false) cascade=Orphan ;;
+      --wait=false) waits='' ;;
+      --now) grace_period=1 ;;
+      --force) grace_period=0 ;;
+      --grace-period=*[!0-9]* | --grace-period=) usage "$option needs a number of seconds" ;;
+      --grace-period=*) grace_period=${option#*=} ;;
+      --timeout=*) timeout=$(seconds "${option#*=}") || usage "$option needs a duration, such as 90s or 5m" ;;
+      --dry-run | --dry-run=client | --dry-run=server) only_lists=yes ;;
+      --wait | --wait=true | --ignore-not-found | --ignore-not-found=true) ;;
+      *) usage "unknown option $option" ;;
+    esac
+  done
+}
+
+seconds() {
+  printf '%s\n' "$1" | awk '!/^([0-9]+[hms])+$/ { exit 1 } {
+    for (rest = $0; match(rest, /[hms]/); rest = substr(rest, RSTART + 1))
+      total += substr(rest, 1, RSTART - 1) * (substr(rest, RSTART, 1) == "h" ? 3600 : substr(rest, RSTART, 1) == "m" ? 60 : 1)
+    print total
+  }'
+}
+
+# delete_rows TABLE
+delete_rows() {
+  open_gate
+  propose "$1"
+  if [ -z "$only_lists" ]; then
+    pass_gate
+    return
+  fi
+
+  check_proposals
+  print_kept 'Keep:'
+  print_proposals 'Delete, without --dry-run:'
+}
+
 do_delete() {
   [ $# -gt 0 ] || usage
   object=$1
   shift
+  case $object in namespace/*) ;; *) read_options "$@" ;; esac
+
   find_object "$object"
   is_changeable "$object" deleted || return 0
-
-  case $type in
-    namespace) creators=$* && delete_namespace ;;
-    release) creators=$object && uninstall_release ;;
-    *)
-      cp "$work/object" "$work/parts"
-      stop_at_users_of_definitions
-      delete_object "$type" "$namespace" "$name" "$@"
-      ;;
-  esac
+  cp "$work/object" "$work/target"
+  if [ "$type" = namespace ]; then delete_namespace "$*"; else delete_rows target; fi
 }
 
-stop_at_users_of_definitions() {
-  find_users_of_definitions "$changeable"
-  [ -z "$users" ] || fail "$object was not deleted, because others use its CRDs: $users.
-Delete those objects, or keep it with: sh install/owned.sh release $object"
-}
-
-uninstall_release() {
-  read_release "$namespace" "$name"
-  stop_at_users_of_definitions
-  helm uninstall "$name" --namespace "$namespace" --wait </dev/null
-}
-
+# delete_namespace KEYS: the deployed bundle has these objects in the namespace.
 delete_namespace() {
   if [ "$state" = taken ]; then
     echo "$object stays, because it was adopted."
@@ -205,12 +264,35 @@ delete_namespace() {
     return
   fi
 
-  : >"$work/parts"
-  find_contents "$name" || fail "$object was not deleted, because you may not list all of its objects."
-  others=$(others_among "$changeable")
-  [ -z "$others" ] || fail "$object was not deleted, because it has objects that the design $design did not create: $others.
-Move or delete them, or keep the namespace with: sh install/owned.sh release $object"
-  delete_object namespace - "$name"
+  obstacle=''
+  read_contents "$name"
+  named=$1 table 'is_among($KEY, ENVIRON["named"]) && is_owned($STATE)' "$work/contents" >"$work/named"
+
+  open_gate
+  cat "$work/named" >>"$work/listed"
+  propose target
+  pass_gate
+
+  look_up_key "$object"
+  [ "$state" != absent ] || return 0
+
+  # The pods that stay keep their limits and their data.
+  rewrite named '!limits_pods() && !holds_data()'
+  delete_rows named
+}
+
+do_delete_parts() {
+  [ $# -gt 1 ] || usage
+  object=$1 wanted_type=$2
+  shift 2
+  read_options "$@"
+  find_object "$object"
+  is_changeable "$object" changed || return 0
+
+  open_gate
+  list_parts "$namespace" "$name"
+  wanted=$wanted_type table 'is_among($TYPE, ENVIRON["wanted"])' "$work/marked-parts" >"$work/target"
+  delete_rows target
 }
 
 # Releasing
@@ -219,8 +301,11 @@ do_release() {
   [ $# -gt 0 ] || usage
   for object; do
     find_object "$object"
-    case $state in absent | foreign | other) continue ;; esac
+    is_owned "$state" || continue
     give_up
+
+    look_up_key "$object"
+    if is_owned "$state"; then fail "$object still has the mark of the design $design."; fi
     echo "$object was released."
   done
 }
@@ -236,42 +321,50 @@ give_up() {
     protection=', "kustomize.toolkit.fluxcd.io/prune": "disabled", "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
       "argocd.argoproj.io/sync-options": "Prune=false,Delete=false"'
   fi
-  old_label=$(table '$8 == "aic" { print ", \"app.kubernetes.io/managed-by\": null" }' "$work/object")
+  old_label=$(table '$MANAGED_BY == "aic" { print ", \"app.kubernetes.io/managed-by\": null" }' "$work/object")
   kubectl patch "$type" "$name" --namespace "$namespace" "$marker" --type merge >/dev/null </dev/null \
-    --patch "{\"metadata\": {\"labels\": {\"$mark\": null$old_label}, \"annotations\": {\"$adoption\": null$protection}}}"
+    --patch "{\"metadata\": {\"uid\": \"$uid\", \"labels\": {\"$mark\": null$old_label}, \"annotations\": {\"$adoption\": null$protection}}}"
 }
 
 # Queues
 
 do_stop_jobs() {
   [ $# -gt 1 ] || usage
-  queue=$2 every_job=${3:-}
-  look_up namespace - "$1"
-  case $state in
-    absent) return 0 ;;
-    ours | earlier | adopted) ;;
-    *) every_job='' ;;
-  esac
+  queue_namespace=$1 queue=$2 schedulers='kueue kai volcano' with_default=''
+  shift 2
+  for option; do
+    case $option in
+      --all) with_default=yes ;;
+      --scheduler=kueue | --scheduler=kai | --scheduler=volcano) schedulers=${option#*=} ;;
+      *) usage "unknown option $option" ;;
+    esac
+  done
 
-  resources=$(table '$2 ~ /^(pods|(cron)?jobs\.batch|(deployment|statefulset|replicaset|daemonset)s\.apps)$/ ||
-    $2 ~ /^(jobsets\.|leaderworkersets\.|ray.*\.ray\.io$|.*jobs.*\.kubeflow\.org$|jobs\.batch\.volcano\.sh$)/ { printf ",%s", $2 }' "$work/kinds")
-  kubectl get "${resources#,}" --namespace "$1" "$(output whole)" >"$work/rows"
-  identify <"$work/rows" >"$work/workloads"
+  keys=''
+  for scheduler in $schedulers; do keys="$keys $scheduler=$queue"; done
 
-  # Kueue, KAI and Volcano each read the queue from a label, an annotation or a field.
-  queue=$queue every_job=$every_job table '
-    function names(key) { return index($11, key "\": \"" ENVIRON["queue"] "\"") }
-    $13 == "other" || index($11, "\"ownerReferences\": [{") { next }
-    names("/queue-name") || names("/queue") || names("\"queue") || ENVIRON["every_job"] && kind_of($2) ~ /Job(Set)?$/ { print $3, $5 }' \
-    "$work/workloads" >"$work/jobs"
-  while IFS=$tab read -r type name; do
-    delete_object "$type" "$1" "$name" --cascade=foreground "--timeout=${AIC_TIMEOUT:-1800}s"
-  done <"$work/jobs"
+  # In a namespace of ours, Kueue's LocalQueue `default` is a second name of the queue.
+  look_up namespace - "$queue_namespace"
+  [ "$state" != absent ] || return 0
+  if [ -n "$with_default" ] && is_owned "$state" && [ "$state" != taken ]; then keys="$keys kueue=default"; fi
+
+  list_objects workloads queues "$(served_workloads)" --namespace "$queue_namespace"
+  [ -n "$is_readable" ] || fail "No job was stopped, because you may not list the workloads of namespace $queue_namespace."
+  keys=$keys table '$PARENTS != "-" || $STATE == "other" { next }
+    {
+      for (i = split(ENVIRON["keys"], keys, " "); i > 0; i--) {
+        is_any = sub(/\*$/, "", keys[i])
+        if (is_any ? index($CONTENT, " " keys[i]) : has_word($CONTENT, keys[i])) { print; next }
+      }
+    }' "$work/workloads" >"$work/jobs"
+
+  cascade=Foreground
+  delete_rows jobs
 }
 
-case ${1:-} in apply | check | delete | release | set | stop-jobs) ;; *) usage ;; esac
+case ${1:-} in apply | apply-crds | check | delete | delete-parts | release | set | stop-jobs) ;; *) usage ;; esac
 action=do_$(echo "$1" | tr - _)
 shift
-use_temporary_directory
+start ''
 discover
 "$action" "$@"

@@ -3,10 +3,12 @@
 use std::fmt::{self, Write as _};
 
 use super::super::acceptance;
+use super::super::provision::OPERATE;
 use super::super::{Artifacts, owner, yaml};
 use super::inventory::{self, FLOW_CONTROL};
 use super::{Order, order};
 use crate::generate::Compilation;
+use crate::language::design::Controller;
 use crate::plan::addons::operators::Wave;
 use crate::plan::addons::{Chart, Release};
 use crate::plan::objects::owners;
@@ -14,14 +16,19 @@ use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
 /// The files that are the same in every bundle.
-pub(in super::super) const TOOLS: [(&str, &str); 8] = [
+pub(in super::super) const TOOLS: [(&str, &str); 13] = [
+    ("install/charts.sh", include_str!("charts.sh")),
+    ("install/context.sh", include_str!("context.sh")),
     ("install/dependents.sh", include_str!("dependents.sh")),
     ("install/dry-run.sh", include_str!("dry-run.sh")),
+    ("install/gate.sh", include_str!("gate.sh")),
     ("install/needs.sh", include_str!("needs.sh")),
     ("install/objects.tmpl", include_str!("objects.tmpl")),
+    (OPERATE, include_str!("operate.sh")),
     ("install/owned.sh", include_str!("owned.sh")),
     ("install/plan.sh", include_str!("plan.sh")),
     ("install/survey.sh", include_str!("survey.sh")),
+    ("install/tables.sh", include_str!("tables.sh")),
     ("install/uninstall.sh", include_str!("uninstall.sh")),
 ];
 
@@ -96,8 +103,9 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) -> Vec<&'static str> {
 
     let order = Order::new(c, artifacts);
     inventory::lower(c, &order, artifacts);
+    let workloads = workload_resources();
     for (path, text) in TOOLS {
-        artifacts.text(path, text);
+        artifacts.text(path, text.replace("@WORKLOADS@", &workloads));
     }
 
     let steps = steps(c, &order, artifacts);
@@ -112,6 +120,16 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) -> Vec<&'static str> {
     artifacts.text("install/install.sh", out);
 
     programs(c, &order)
+}
+
+/// The resources that run pods, as kubectl names them.
+fn workload_resources() -> String {
+    let mut resources = Vec::new();
+    for controller in Controller::known() {
+        let resource = format!("{}.{}", controller.resource(), controller.group());
+        resources.push(resource.trim_end_matches('.').to_owned());
+    }
+    resources.join(" ")
 }
 
 fn steps(c: &Compilation, order: &Order, artifacts: &Artifacts) -> Vec<Step> {
@@ -222,6 +240,7 @@ fn install(c: &Compilation, release: &Release) -> Step {
         commands.push(Command::apply(name));
     } else {
         commands.push(Command::CheckRelease { namespace: namespace.clone(), name: name.clone() });
+        commands.push(shell(format!("sh owned.sh apply-crds {name}")));
         commands.push(shell(helm_commands(release, &mark_option(c))));
     }
     Step::new(format!("Install {name}"), commands)
@@ -285,9 +304,8 @@ fn helm_commands(release: &Release, mark: &str) -> String {
     let treatment = owners::of_release(name);
     let (prepare, force) = if treatment.is_some() { HELM_FORCE } else { ("", "") };
     let upgrade = format!(
-        "{}{prepare}helm upgrade --install {name} {} --namespace {namespace} \
-            --values {name}/values.yaml {mark}{wait} --timeout 20m{force}",
-        update_crds(release) + &add_subchart_crds(release),
+        "{prepare}helm upgrade --install {name} {} --namespace {namespace} \
+            --values {name}/values.yaml {mark} --skip-crds{wait} --timeout 20m{force}",
         chart.helm_arguments()
     );
     match treatment {
@@ -338,50 +356,5 @@ fn keeping_secret(command: &str, name: &str, namespace: &str) -> String {
         "data=$(kubectl get {secret} --ignore-not-found -o 'jsonpath={{.data}}')\n  {command}\n  \
         [ -z \"$data\" ] || printf '{{\"data\":%s}}' \"$data\" | \
         kubectl patch {secret} --type merge --patch-file /dev/stdin"
-    )
-}
-
-/// An upgrade installs no CRD of a subchart that the new values enable. The RDMA mode selects the
-/// subcharts of the Network Operator.
-fn add_subchart_crds(release: &Release) -> String {
-    let Chart { name, namespace, .. } = &release.chart;
-    if *name != crate::support::versions::NETWORK_OPERATOR.name {
-        return String::new();
-    }
-
-    let arguments = release.chart.helm_arguments();
-    format!(
-        r#"installed=$(helm list --namespace {namespace} --short --filter '^{name}$')
-  if [ -n "$installed" ]; then
-    rendered=$(mktemp -d)
-    helm template {name} {arguments} --values {name}/values.yaml \
-      --include-crds --output-dir "$rendered" >/dev/null
-    for crd in "$rendered"/*/charts/*/crds/*.yaml; do
-      [ -f "$crd" ] || continue
-      present=$(kubectl get -f "$crd" --ignore-not-found -o name)
-      [ -n "$present" ] || kubectl apply --server-side -f "$crd"
-    done
-    rm -r "$rendered"
-  fi
-  "#
-    )
-}
-
-/// Helm installs the CRDs in `crds/` only once, so another version needs this step before it.
-/// kube-prometheus-stack keeps them in a subchart.
-fn update_crds(release: &Release) -> String {
-    if release.other_version().is_none() || release.chart.local_path().is_some() {
-        return String::new();
-    }
-
-    let arguments = release.chart.helm_arguments();
-    format!(
-        r#"pulled=$(mktemp -d)
-  helm pull {arguments} --untar --untardir "$pulled"
-  for crds in "$pulled"/*/crds "$pulled"/*/charts/crds/crds; do
-    [ ! -d "$crds" ] || kubectl apply --server-side --force-conflicts --recursive -f "$crds"
-  done
-  rm -r "$pulled"
-  "#
     )
 }

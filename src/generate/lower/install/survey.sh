@@ -1,21 +1,6 @@
 # shellcheck shell=sh
 # Reads the objects and releases of this bundle, and asks the cluster who owns them. The other
-# scripts source this file. It changes nothing in the cluster.
-#
-# A table is a file in $work with tabs between its cells, and `-` in an empty cell. The tables of
-# objects have these columns:
-#   1 key, such as deployment.apps/shop/api   2 title   3 type   4 namespace   5 name   6 apiVersion
-#   7 design   8 managed-by   9 adoption   10 field managers   11 content   12 unit   13 state
-# A unit is a name in contents.tsv. The states are:
-#   absent      The cluster has no such object.
-#   ours        It has the mark of this design.
-#   renamed     It has the mark of this design's former name.
-#   earlier     It has only the label of aic 0.7 or older.
-#   adopted     It had only that label when it got the mark.
-#   taken       It was somebody else's until --adopt named it.
-#   other       It has the mark of another design.
-#   foreign     It has no sign of aic.
-#   unreadable  The user may not read it.
+# scripts source this file. Only set_mark changes the cluster.
 # shellcheck disable=SC2016 # The awk programs have their own variables.
 # shellcheck disable=SC2034 # The other scripts read the variables.
 
@@ -24,7 +9,15 @@ set -f
 # `read` puts whole objects into this variable, which are too large for the environment.
 unset _
 
-tab=$(printf '\t')
+here=$(dirname "$0")
+here=$(CDPATH='' cd "$here" && pwd)
+bundle=${here%/*}
+
+# shellcheck source=SCRIPTDIR/context.sh
+. "$here/context.sh"
+# shellcheck source=SCRIPTDIR/tables.sh
+. "$here/tables.sh"
+
 mark=aic.local/design
 adoption=aic.local/adopted
 former_name=''
@@ -32,72 +25,34 @@ former_name=''
 # Flux removes the fields of managers whose names start with `kubectl`.
 marker=--field-manager=aic-owner
 
-here=$(dirname "$0")
-here=$(CDPATH='' cd "$here" && pwd)
-bundle=${here%/*}
+# The resources that run pods.
+workload_resources='@WORKLOADS@'
+
 templates=$(cat "$here/objects.tmpl")
 design=$(awk -F "$tab" '$1 == "design" { print $2 }' "$here/contents.tsv")
-job_kinds=$(awk -F "$tab" '$1 == "job" { printf " %s ", $2 }' "$here/contents.tsv")
+job_kinds=$(awk -F "$tab" '$1 == "job" { printf " %s", $2 }' "$here/contents.tsv")
 
 fail() {
   printf '%s\n' "$*" >&2
   exit 1
 }
 
-use_temporary_directory() {
+# start DIRECTORY: fixes the cluster. If the directory for the tables is empty, a temporary one is used.
+start() {
+  fix_context
+  work=$1
+  [ -z "$work" ] || return 0
+
   work=$(mktemp -d)
-  trap 'rm -rf "$work"' EXIT
+  trap 'rm -rf "$work"; release_context' EXIT
   trap 'exit 130' INT TERM
 }
 
-print_context() {
-  context=$(kubectl config current-context)
-  server=$(kubectl config view --minify -o 'jsonpath={.clusters[0].cluster.server}')
-  echo "Design $design, kubectl context $context ($server)"
-}
+print_context() { echo "Design $design, kubectl context ${AIC_CONTEXT:-not known} (${AIC_SERVER:-the cluster of this pod})"; }
 
-# Tables
-
-# table PROGRAM [FILE...]: runs awk on tables. Its functions are in $functions.
-table() {
-  awk_program=$1
-  shift
-  design=$design former_name=$former_name job_kinds=$job_kinds work=$work \
-    awk -F "$tab" -v OFS="$tab" "$functions $awk_program" "$@"
-}
-
-functions='
-function path(name) { return ENVIRON["work"] "/" name }
-function group_of(version) { return sub(/\/.*/, "", version) ? version : "" }
-function kind_of(title) { sub(/ .*/, "", title); return title }
-function is_job(title) { return index(ENVIRON["job_kinds"], " " kind_of(title) " ") }
-function type_of(version, kind) { return tolower(kind) (group_of(version) == "" ? "" : "." group_of(version)) }
-
-# The user may omit the API group of a key.
-function short(key, type) { type = key; sub(/[.\/].*/, "", type); sub(/^[^\/]*/, "", key); return type key }
-function is_among(key, words) { words = " " words " "; return index(words, " " key " ") || index(words, " " short(key) " ") }
-
-function state_of(owner, manager, how) {
-  if (owner == "-") return manager == "aic" ? "earlier" : "foreign"
-  if (owner != ENVIRON["design"]) return owner == ENVIRON["former_name"] ? "renamed" : "other"
-  return how == "-" ? "ours" : how == "foreign" ? "taken" : "adopted"
-}
-
-# Reads a table into an array of rows, by their first cell.
-function load(name, rows,    line, key) {
-  while ((getline line <path(name)) > 0) { key = line; sub(/\t.*/, "", key); rows[key] = line }
-  close(path(name))
-}
-function cell(row, number,    cells) { split(row, cells, "\t"); return cells[number] }
-'
-
-# keep TABLE PROGRAM: replaces a table with the output of the program.
-keep() {
-  table "$2" "$work/$1" >"$work/$1.new"
-  mv "$work/$1.new" "$work/$1"
-}
-
-documents() { table '{ print "---"; print $11 }' "$@"; }
+# raw_path PATH: kubectl's option --raw drops the path of a server's URL, which selects the cluster
+# behind a proxy such as Rancher.
+raw_path() { printf '%s' "${AIC_SERVER%/}" | sed 's|^\([a-z]*://\)\{0,1\}[^/]*||' && printf '%s' "$1"; }
 
 # output TEMPLATE: the option of kubectl that prints each object with a template of objects.tmpl.
 output() {
@@ -105,57 +60,127 @@ output() {
     "$templates" "$1" "$1"
 }
 
-# Turns the rows of objects.tmpl into a table of objects. Kustomize gives a namespace to every kind
-# that it does not know, so the API server decides which objects have one.
+# identify [UNIT [NAMESPACE]]: turns the rows of objects.tmpl into a table of objects. Kustomize gives
+# a namespace to every kind that it does not know, so the API server decides which objects have one.
 identify() {
-  unit=${1:--} default_namespace=$default_namespace table '
+  row_unit=${1:--} row_namespace=${2:-$default_namespace} table '
     BEGIN { load("kinds", kinds) }
     $1 == "pod" { print; next }
     {
-      type = type_of($1, $2)
-      if (type in kinds) $3 = cell(kinds[type], 3) == "false" ? "-" : $3 == "-" ? ENVIRON["default_namespace"] : $3
-      name = ($3 == "-" ? "" : $3 "/") $4
-      print type "/" name, $2 " " name, type, $3, $4, $1, $5, $6, $7, $8, $9, ENVIRON["unit"], state_of($5, $6, $7)
+      version = $1; kind = $2; namespace = $3; name = $4; owner = $5; manager = $6; how = $7
+      type = type_of(version, kind)
+      if (type in kinds && cell(kinds[type], IS_NAMESPACED) == "false") namespace = "-"
+      else if (type in kinds && namespace == "-") namespace = ENVIRON["row_namespace"]
+
+      place = (namespace == "-" ? "" : namespace "/") name
+      others = substr($0, length($1 $2 $3 $4) + 5)
+      print type "/" place, kind " " place, type, namespace, name, version, others, ENVIRON["row_unit"], state_of(owner, manager, how)
     }'
+}
+
+# Discovery
+
+# The columns of the table `kinds`. RESOURCE is a name for kubectl, such as deployments.apps.
+name_columns KIND_TYPE RESOURCE IS_NAMESPACED SERVED_VERSION IS_DELETABLE
+
+# Writes the tables `kinds` and `versions`. The table `stale` has the registered API versions that do
+# not answer, which kubectl omits without an error.
+discover() {
+  kubectl get --raw "$(raw_path /apis)" >"$work/groups" 2>"$work/error" </dev/null || fail_to_read
+  grep -q APIGroupList "$work/groups" || fail 'The cluster does not answer: /apis is not a list of API groups.'
+
+  # The command can also fail if only an aggregated API is down.
+  kubectl api-resources --no-headers -o wide >"$work/resources" 2>"$work/error" </dev/null || [ -s "$work/resources" ] || fail_to_read
+  table '{
+    split($0, words, " ")
+    scope = words[3] ~ /^(true|false)$/ ? 3 : 4
+    version = words[scope - 1]
+    resource = words[1] (group_of(version) == "" ? "" : "." group_of(version))
+    print type_of(version, words[scope + 1]), resource, words[scope], version, ($0 ~ /[[ ,]delete[] ,]/ && $0 ~ /[[ ,]list/ ? "true" : "false")
+  }' "$work/resources" >"$work/kinds"
+  has kinds '$KIND_TYPE == "namespace"' || fail 'The cluster does not answer: its core API is missing.'
+
+  kubectl api-versions >"$work/versions" 2>"$work/error" </dev/null || fail_to_read
+  tr ',' '\n' <"$work/groups" | sed -n 's/.*"groupVersion": *"\([^"]*\)".*/\1/p' >"$work/registered"
+  table 'BEGIN { load("versions", versions) } !($1 in versions) && !seen[$1]++' "$work/registered" >"$work/stale"
+
+  default_namespace=$(kubectl config view -o "jsonpath={.contexts[?(@.name == '$AIC_CONTEXT')].context.namespace}")
+  default_namespace=${default_namespace:-default}
+}
+
+# require_answers TABLE: fails if the cluster may have a type of the first column, although `kinds`
+# lacks it. The API of a new CRD is silent for a moment.
+require_answers() {
+  for pause in 2 5 0; do
+    silent=$(table '
+      BEGIN {
+        load("kinds", kinds); load("stale", stale); load("registered", registered)
+        for (type in kinds) { known[short(type)] = 1; answering[group_of(cell(kinds[type], SERVED_VERSION))] = 1 }
+        for (version in registered) if (version in stale || !(group_of(version) in answering)) doubtful[group_of(version)] = version
+      }
+      $1 in kinds || $1 in known { next }
+      { group = $1; sub(/^[^.]*\.?/, "", group) }
+      group in doubtful { print doubtful[group]; exit }
+
+      # A type without a group can be in any of them.
+      group == "" { for (version in stale) if (version !~ /metrics\.k8s\.io\//) { print version; exit } }' "$work/$1")
+    [ -n "$silent" ] || return 0
+    [ "$pause" != 0 ] || fail "The cluster does not answer: the API $silent is registered, but not available."
+
+    sleep "$pause"
+    discover
+  done
+}
+
+resource_of() { wanted=$1 table '$KIND_TYPE == ENVIRON["wanted"] { print $RESOURCE }' "$work/kinds"; }
+
+# served_workloads: prints the resources of the cluster that run pods, with commas between them.
+served_workloads() {
+  wanted=$workload_resources table 'has_word(ENVIRON["wanted"], $RESOURCE) { printf "%s%s", (count++ ? "," : ""), $RESOURCE }' "$work/kinds"
 }
 
 # Queries
 
-# Writes the table `kinds`, with the type, the resource and whether it has namespaces.
-discover() {
-  # The command also fails if only an aggregated API is down.
-  kubectl api-resources --no-headers >"$work/resources" 2>"$work/discovery" || [ -s "$work/resources" ] ||
-    fail "The cluster does not answer: $(tail -n 1 "$work/discovery")"
-  table '{
-    count = split($0, words, " ")
-    group = group_of(words[count - 2])
-    print type_of(words[count - 2], words[count]), words[1] (group == "" ? "" : "." group), words[count - 1]
-  }' "$work/resources" >"$work/kinds"
+fail_to_read() { fail "The cluster does not answer: $(tail -n 1 "$work/error")"; }
 
-  kubectl api-versions >"$work/versions"
-  default_namespace=$(kubectl config view --minify -o 'jsonpath={.contexts[0].context.namespace}')
-  default_namespace=${default_namespace:-default}
-}
-
-resource_of() { wanted=$1 table '$1 == ENVIRON["wanted"] { print $2 }' "$work/kinds"; }
-
-# query FILE ARGUMENT...: saves the output of `kubectl get`. Sets $is_readable, and fails for any
-# error except a missing right.
+# query FILE ARGUMENT...: saves the output of `kubectl get`, and sets $is_readable. An object is absent
+# only if the API server names it: --ignore-not-found would also accept the error page of a proxy.
 query() {
   answer_file=$1 is_readable=yes
   shift
   kubectl get "$@" >"$answer_file" 2>"$work/error" </dev/null && return
-  grep -q Forbidden "$work/error" || fail "The cluster does not answer: $(tail -n 1 "$work/error")"
-  is_readable=''
+
+  outcome=$(awk '
+    /^(Warning: |[EIW][0-9][0-9][0-9][0-9] )/ { next }
+    /^Error from server \(NotFound\): [^ ]* "[^"]*" not found$/ { absent = 1; next }
+    /^Error from server \(Forbidden\)/ { forbidden = 1; next }
+    { failed = 1 }
+    END { print (failed ? "failed" : forbidden ? "forbidden" : absent ? "absent" : "failed") }' "$work/error") || exit
+  case $outcome in
+    forbidden) is_readable='' ;;
+    failed) fail_to_read ;;
+  esac
+}
+
+# list_objects TABLE TEMPLATE ARGUMENT...: writes the objects that the user may list, and sets $is_readable.
+list_objects() {
+  listed_table=$1 listed_output=$(output "$2")
+  shift 2
+  query "$work/rows" "$@" --show-managed-fields "$listed_output"
+  identify <"$work/rows" >"$work/$listed_table"
+}
+
+is_administrator() {
+  if [ ! -e "$work/rights" ]; then
+    : >"$work/rights"
+    if kubectl auth can-i '*' '*' --all-namespaces >/dev/null 2>&1 </dev/null; then echo all >"$work/rights"; fi
+  fi
+  grep -qx all "$work/rights"
 }
 
 # may VERB RESOURCE NAMESPACE: whether the user has a right. kubectl also exits with 1 for an error.
 may() {
-  if [ ! -e "$work/rights" ]; then
-    : >"$work/rights"
-    if kubectl auth can-i '*' '*' --all-namespaces >/dev/null 2>&1; then echo all >"$work/rights"; fi
-  fi
-  if grep -qxF -e all -e "yes $*" "$work/rights"; then return 0; fi
+  if is_administrator || grep -qxF "yes $*" "$work/rights"; then return 0; fi
   if grep -qxF "no $*" "$work/rights"; then return 1; fi
 
   scope=--namespace=$3
@@ -170,99 +195,132 @@ may() {
 
 # The bundle's objects
 
-# render TYPE NAME SOURCE REPOSITORY VERSION: prints the manifests of a row of contents.tsv.
+# render_chart NAME CHART REPOSITORY VERSION [OPTION...]: runs `helm template`.
+render_chart() {
+  chart_name=$1 chart_source=$2 chart_repository=$3 chart_version=$4
+  shift 4
+  case $chart_repository in
+    -) helm template "$chart_name" "$here/$chart_source" "$@" ;;
+    oci://*) helm template "$chart_name" "$chart_repository/$chart_source" --version "$chart_version" "$@" ;;
+    *) helm template "$chart_name" "$chart_source" --repo "$chart_repository" --version "$chart_version" "$@" ;;
+  esac </dev/null
+}
+
+# render FORM NAME CHART REPOSITORY VERSION: prints the manifests of a row of contents.tsv.
 render() {
   case $1 in
     directory) kubectl kustomize "$bundle/$2" ;;
     file) cat "$bundle/$2" ;;
     overlay) kubectl kustomize "$here/$2" ;;
     remote) kubectl kustomize "$4//$3?ref=$5" ;;
-    definitions)
-      case $4 in
-        oci://*) helm template "$2" "$4/$3" --version "$5" ;;
-        *) helm template "$2" "$3" --repo "$4" --version "$5" ;;
-      esac
-      ;;
+    definitions) render_chart "$2" "$3" "$4" "$5" ;;
   esac
 }
 
-# read_manifests UNIT FILE: prints the table of the objects in a file, each with the mark.
+# read_manifests UNIT FILE [NAMESPACE]: prints the table of the objects in a file, each with the mark.
 read_manifests() {
-  grep -q '^kind:' "$2" || return 0
+  grep -Eq '(^|[{ ,])"?kind"?:' "$2" || return 0
   kubectl label --local --overwrite -f "$2" "$mark=$design" "$(output whole)" >"$work/rows" </dev/null
-  identify "$1" <"$work/rows"
+  identify "$1" "${3:-}" <"$work/rows"
 }
 
-# read_units TABLE: writes the table `wanted` from rows of contents.tsv.
+# read_units: writes the table `wanted` from the table `units`.
 read_units() {
   : >"$work/wanted"
   while IFS=$tab read -r form unit _ chart repository version _; do
     case $form in directory | file | overlay | remote | definitions) ;; *) continue ;; esac
     render "$form" "$unit" "$chart" "$repository" "$version" >"$work/manifests" </dev/null
     read_manifests "$unit" "$work/manifests" >>"$work/wanted"
-  done <"$work/$1"
+  done <"$work/units"
 }
 
-# Writes the table `objects`: the rows of `wanted` with their owners in the cluster. The table
-# `live` has the cluster's version of each.
+# read_owners TABLE RESULT [TEMPLATE]: writes the rows of a table with their owners in the cluster. The
+# table RESULT-live has the cluster's version of each.
 read_owners() {
+  owners_output=$(output "${3:-origin}")
+  table '!seen[$TYPE]++ { print $TYPE }' "$work/$1" >"$work/types"
+  require_answers types
+
   # An object can be read in any version that the cluster serves.
-  table 'BEGIN { load("kinds", kinds); load("versions", versions) }
-    $3 in kinds { print $1, $3, $4, $5, ($6 in versions ? $11 : "-") }' "$work/wanted" >"$work/served"
-  : >"$work/unreadable"
-  : >"$work/found"
+  table 'BEGIN { load("kinds", kinds); load("versions", versions) } $TYPE in kinds {
+    version = $API_VERSION in versions ? $API_VERSION : cell(kinds[$TYPE], SERVED_VERSION)
+    kind = $TITLE; sub(/ .*/, "", kind)
+    namespace = $NAMESPACE == "-" ? "" : $NAMESPACE
+    print "---\n{apiVersion: " version ", kind: " kind ", metadata: {name: \"" $NAME "\", namespace: \"" namespace "\"}}" >path("documents")
+    print $KEY, $TYPE, $NAMESPACE, $NAME
+  }' "$work/$1" >"$work/served"
+  clear_tables unreadable found
 
-  table '$5 != "-" { print "---"; print $5 }' "$work/served" >"$work/documents"
-  is_readable=yes
-  if [ -s "$work/documents" ]; then
-    query "$work/found" --ignore-not-found --show-managed-fields -f "$work/documents" "$(output settings)"
+  if [ -s "$work/served" ]; then
+    # With a single file, kubectl would print no object if any is missing.
+    clear_tables nothing
+    query "$work/found" --show-managed-fields -f "$work/documents" -f "$work/nothing" "$owners_output"
+    [ -n "$is_readable" ] || read_each_owner
   fi
-  if [ -n "$is_readable" ]; then keep served '$5 == "-"'; else : >"$work/found"; fi
+  identify <"$work/found" >"$work/$2-live"
 
-  while IFS=$tab read -r key type namespace name _; do
-    query "$work/one" "$type" "$name" --namespace "$namespace" --ignore-not-found --show-managed-fields "$(output settings)"
-    [ -n "$is_readable" ] || printf '%s\n' "$key" >>"$work/unreadable"
+  live=$2-live table 'BEGIN { load(ENVIRON["live"], live); load("unreadable", unreadable) } {
+    is_found = split(live[$KEY], found, "\t") > 0
+    $DESIGN = "-"
+    for (column = DESIGN; is_found && column <= STAMP; column++) if (column != MANAGED_BY && column != LIFETIME) $column = found[column]
+    $STATE = $KEY in unreadable ? "unreadable" : is_found ? found[STATE] : "absent"
+    print
+  }' "$work/$1" >"$work/$2"
+}
+
+read_each_owner() {
+  : >"$work/found"
+  while IFS=$tab read -r served_key served_type served_namespace served_name; do
+    query "$work/one" "$served_type" "$served_name" --namespace "$served_namespace" --show-managed-fields "$owners_output"
+    [ -n "$is_readable" ] || printf '%s\n' "$served_key" >>"$work/unreadable"
     cat "$work/one" >>"$work/found"
   done <"$work/served"
-  identify <"$work/found" >"$work/live"
-
-  table 'BEGIN { load("live", live); load("unreadable", unreadable) } {
-    $13 = $1 in unreadable ? "unreadable" : $1 in live ? cell(live[$1], 13) : "absent"
-    $7 = cell(live[$1], 7); $9 = cell(live[$1], 9); $10 = cell(live[$1], 10)
-    if ($7 == "") $7 = $9 = $10 = "-"
-    print
-  }' "$work/wanted" >"$work/objects"
 }
 
-# look_up TYPE NAMESPACE NAME: writes the object's row to the table `object`, and sets $state.
+# look_up TYPE NAMESPACE NAME: writes the row of an object or a release to the table `object`, which is
+# empty if there is none. Sets $state.
 look_up() {
-  state=absent
   : >"$work/object"
-  wanted=$1 table '$1 == ENVIRON["wanted"] || short($1) == ENVIRON["wanted"] { print $1; exit }' "$work/kinds" >"$work/type"
-  [ -s "$work/type" ] || return 0
+  is_readable=yes
+  if [ "$1" = release ]; then look_up_release "$2" "$3"; else look_up_object "$@"; fi
 
-  query "$work/one" "$1" "$3" --namespace "$2" --ignore-not-found --show-managed-fields "$(output origin)"
-  identify <"$work/one" >"$work/object"
-  [ ! -s "$work/object" ] || state=$(cut -f 13 "$work/object")
+  state=$(table '{ print $STATE }' "$work/object")
+  state=${state:-absent}
   [ -n "$is_readable" ] || state=unreadable
+}
+
+look_up_object() {
+  if ! wanted=$1 has kinds 'is_among($KIND_TYPE, ENVIRON["wanted"])'; then
+    echo "$1" >"$work/types"
+    require_answers types
+    wanted=$1 has kinds 'is_among($KIND_TYPE, ENVIRON["wanted"])' || return 0
+  fi
+  list_objects object origin "$1" "$3" --namespace "$2"
+}
+
+# look_up_key KEY: the key is TYPE/NAME or TYPE/NAMESPACE/NAME.
+look_up_key() {
+  key_namespace=${1#*/}
+  case $key_namespace in */*) key_namespace=${key_namespace%%/*} ;; *) key_namespace=- ;; esac
+  look_up "${1%%/*}" "$key_namespace" "${1##*/}"
 }
 
 # An adopted namespace has other people's pods, so the bundle must not restrict all of its pods.
 # This removes the Namespace and its quotas from `objects`, and narrows its network policies.
 spare_neighbors() {
-  : >"$work/shared"
-  table '$3 == "namespace" && $13 == "taken" { print $5 }' "$work/objects" >>"$work/shared"
+  table '$TYPE == "namespace" && $STATE == "taken" { print $NAME }' "$work/objects" >"$work/shared"
 
-  policies='$8 == "aic" && kind_of($2) ~ /^((Cilium)?NetworkPolicy|ResourceQuota|LimitRange)$/'
-  table "$policies"' && !seen[$4]++ { print $4 }' "$work/objects" >"$work/restricted"
+  table 'BEGIN { load("objects", objects) }
+    $MANAGED_BY == "aic" && limits_pods() && !(("namespace/" $NAMESPACE) in objects) && !seen[$NAMESPACE]++ { print $NAMESPACE }' \
+    "$work/objects" >"$work/restricted"
   while read -r namespace; do
-    if grep -q "^namespace/$namespace$tab" "$work/objects"; then continue; fi
     look_up namespace - "$namespace"
     [ "$state" != taken ] || echo "$namespace" >>"$work/shared"
   done <"$work/restricted"
   [ -s "$work/shared" ] || return 0
 
-  table 'BEGIN { load("shared", shared) } $4 in shared && kind_of($2) ~ /NetworkPolicy$/ && '"$policies" "$work/objects" >"$work/wide"
+  table 'BEGIN { load("shared", shared) } $NAMESPACE in shared && $MANAGED_BY == "aic" && is_kind("(Cilium)?NetworkPolicy")' \
+    "$work/objects" >"$work/wide"
   : >"$work/narrow"
   while IFS= read -r row; do
     selector=podSelector
@@ -273,9 +331,15 @@ spare_neighbors() {
     identify <"$work/rows" >>"$work/narrow"
   done <"$work/wide"
 
-  keep objects 'BEGIN { load("shared", shared); load("narrow", narrow) }
-    $1 in narrow { $11 = cell(narrow[$1], 11); print; next }
-    !($3 == "namespace" && $5 in shared || $4 in shared && '"$policies"')'
+  rewrite objects 'BEGIN { load("shared", shared); load("narrow", narrow) }
+    $KEY in narrow { $CONTENT = cell(narrow[$KEY], CONTENT); print; next }
+    $TYPE == "namespace" && $NAME in shared { next }
+    !($NAMESPACE in shared && $MANAGED_BY == "aic" && limits_pods())'
+}
+
+# checksum_of_job ROW: a job's controllers change its fields, so only this shows a later edit.
+checksum_of_job() {
+  printf '%s\n' "$1" | table '{ print substr($CONTENT, index($CONTENT, "},\"spec\": {")) }' - | cksum | cut -d ' ' -f 1
 }
 
 # Helm releases
@@ -285,20 +349,75 @@ case ${HELM_DRIVER:-secret} in
   *) release_store=secrets ;;
 esac
 
-# look_up_release NAMESPACE NAME: sets $state and $owner from the labels of the newest revision.
+# look_up_release NAMESPACE NAME: a release has the owner and the UID of its newest record.
 look_up_release() {
   case ${HELM_DRIVER:-secret} in
     secret* | configmap*) ;;
     *) fail "The owners of Helm releases cannot be checked with HELM_DRIVER=$HELM_DRIVER." ;;
   esac
 
-  query "$work/revisions" "$release_store" --namespace "$1" --selector "owner=helm,name=$2" \
-    -o 'jsonpath={range .items[*]}{.metadata.labels.version}{"\t"}{.metadata.labels.aic\.local/design}{"\t"}{.metadata.labels.aic\.local/adopted}{"\n"}{end}'
-  newest=$(table '$1 + 0 >= revision { revision = $1 + 0; owner = $2 == "" ? "-" : $2; how = $3 == "" ? "-" : $3 }
-    END { print (NR ? state_of(owner, "-", how) " " owner : "absent -") }' "$work/revisions")
-  state=${newest% *} owner=${newest#* }
-  [ -n "$is_readable" ] || state=unreadable
+  list_objects records record "$release_store" --namespace "$1" --selector "owner=helm,name=$2"
+  name=$2 table '
+    { split($CONTENT, labels, " ") }
+    labels[1] + 0 >= revision { revision = labels[1] + 0; how = labels[2]; owner = $DESIGN; uid = $UID; namespace = $NAMESPACE }
+    END { if (NR) print_row("release", "Release", namespace, ENVIRON["name"], ENVIRON["name"], state_of(owner, "-", how), uid, owner) }' \
+    "$work/records" >"$work/object"
 }
+
+# release_row NAMESPACE NAME [CONTENT]: prints the result of the last look-up, also if it found nothing.
+release_row() {
+  namespace=$1 name=$2 content=${3:-} state=$state table '{ uid = $UID; owner = $DESIGN }
+    END { print_row("release", "Release", ENVIRON["namespace"], ENVIRON["name"], ENVIRON["name"], ENVIRON["state"], uid, owner, ENVIRON["content"]) }' \
+    "$work/object"
+}
+
+# read_deployed NAMESPACE NAME: writes the table `deployed`, with the objects that a release names.
+read_deployed() {
+  helm get manifest "$2" --namespace "$1" >"$work/manifests" </dev/null
+  read_manifests "$2" "$work/manifests" "$1" >"$work/deployed"
+}
+
+# read_deployed_definitions NAMESPACE NAME: writes the table `deployed-definitions`, with the directory
+# crds/ of a release's chart.
+read_deployed_definitions() {
+  helm get all "$2" --namespace "$1" </dev/null >"$work/manifests" \
+    --template '{{range .Release.Chart.CRDObjects}}{{printf "\n---\n%s" .File.Data}}{{end}}'
+  read_manifests "$2" "$work/manifests" "$1" >"$work/deployed-definitions"
+}
+
+# render_release NAME VALUES: writes the tables `rendered` and `rendered-definitions` (the directory crds/)
+# for a release of contents.tsv. Sets $render_error.
+render_release() {
+  wanted=$1 table '$FORM == "release" && $UNIT_NAME == ENVIRON["wanted"]' "$here/contents.tsv" >"$work/unit"
+  IFS=$tab read -r _ _ release_namespace chart repository version _ <"$work/unit" || fail "The bundle has no release $1."
+
+  # A chart can depend on the cluster's version and APIs.
+  kubectl get --raw "$(raw_path /version)" >"$work/version" 2>"$work/error" </dev/null || fail_to_read
+  server_version=$(sed -n 's/.*"gitVersion": *"\([^"]*\)".*/\1/p' "$work/version")
+  apis=$(awk '{ scope = $3 ~ /^(true|false)$/ ? 3 : 4; print $(scope - 1) "/" $(scope + 1) }' "$work/resources" |
+    cat - "$work/versions" | paste -s -d , -)
+
+  render_error=''
+  if ! render_chart "$1" "$chart" "$repository" "$version" --namespace "$release_namespace" --values "$2" --include-crds --skip-tests \
+    --kube-version "$server_version" --api-versions "$apis" >"$work/chart.yaml" 2>"$work/error"; then
+    render_error=$(grep -v '^Use --debug' "$work/error" | tr '\t\n' '  ')
+    render_error=${render_error:-Helm has failed.}
+    return
+  fi
+
+  # Helm starts each file with its path. For an OCI chart, it first prints the digest.
+  clear_tables templates.yaml definitions.yaml
+  table '/^# Source: / { target = /[ \/]crds\// && !/\/templates\// ? "definitions.yaml" : "templates.yaml"; print "---" >path(target) }
+    target != "" { print >path(target) }' "$work/chart.yaml"
+  read_manifests "$1" "$work/templates.yaml" "$release_namespace" >"$work/rendered"
+  read_manifests "$1" "$work/definitions.yaml" "$release_namespace" >"$work/rendered-definitions"
+}
+
+functions=$functions'
+# Whether a release may update the CRD of the current row. Several charts can have the same CRD.
+function is_updated_by(release) {
+  return $STATE == "absent" || is_owned($STATE) && ($STAMP == release || $STAMP == "-" && $ADOPTION != "-")
+}'
 
 # Marks
 

@@ -9,6 +9,7 @@ use super::super::kinds::{StringMap, string_map};
 use super::super::object::Document;
 use super::super::{Artifacts, Content};
 use super::{Input, node_selection};
+use crate::language::design::Defaults;
 use crate::language::design::{
     Component, Design, Distribution, HostId, NetworkId, Pool, PoolId, PoolRole,
 };
@@ -19,6 +20,11 @@ const APPLY: &str = include_str!("apply.sh");
 
 /// The line of `apply.sh` after which the Node objects are in a variable.
 const READ_OBJECTS: &str = "nodes=$(kubectl kustomize .)\n";
+
+const ENTER_DIRECTORY: &str = "cd \"$here\"\n";
+
+const FIX_CONTEXT: &str =
+    "# shellcheck source=/dev/null\n. \"$here/../../install/context.sh\"\nfix_context\n";
 
 /// The header of `taints.sh`.
 const SCRIPT: &str = "#!/bin/sh\n# Taints nodes that have already joined. New nodes use \
@@ -45,7 +51,11 @@ pub fn lower(input: &Input, artifacts: &mut Artifacts) {
 
 fn apply_script(input: &Input, artifacts: &mut Artifacts) -> String {
     let selection = node_selection::lower(input.compilation, artifacts);
-    APPLY.replacen(READ_OBJECTS, &format!("{READ_OBJECTS}{selection}"), 1)
+    let script = APPLY.replacen(READ_OBJECTS, &format!("{READ_OBJECTS}{selection}"), 1);
+    if !input.design().lock.has(Defaults::NODES_IN_ONE_CONTEXT) {
+        return script;
+    }
+    script.replacen(ENTER_DIRECTORY, &format!("{FIX_CONTEXT}{ENTER_DIRECTORY}"), 1)
 }
 
 /// The aic labels that nothing in the bundle uses. They are not added to existing nodes.

@@ -3,6 +3,9 @@
 # Skips other nodes: applying would create the Node, and the kubelet ignores registerWithTaints if its Node already exists.
 set -eu
 here=$(dirname "$0")
+# shellcheck source=/dev/null
+. "$here/../../install/context.sh"
+fix_context
 cd "$here"
 
 joined=$(kubectl get nodes -o name)
