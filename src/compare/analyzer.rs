@@ -57,7 +57,9 @@ pub(super) fn changes(
     };
 
     let [old_install, new_install] = [old, new].map(|side| side.json::<InstallPlan>(PATH));
-    let (old_os, new_os) = (old_install?.os, new_install?.os);
+    let (old_install, new_install) = (old_install?, new_install?);
+    let kept_files = old_install.files_left_by(&new_install);
+    let (old_os, new_os) = (old_install.os, new_install.os);
 
     let [from, to] = [&before.cluster, &after.cluster];
     if !from.name.is_empty() && !to.name.is_empty() {
@@ -106,6 +108,7 @@ pub(super) fn changes(
     let is_new = old.paths.is_empty() && !is_damaged;
     let mut unchanged = files_of_renamed_pools(old, new, [before, after]);
     unchanged.extend(files_of_moved_mount(old, new));
+    unchanged.extend(kept_files);
     for change in &mut analyzer.changes {
         if is_new || unchanged.contains(&change.file) {
             (change.impact, change.why, change.source, change.touches) =
@@ -798,6 +801,7 @@ fn field_facts(object: &Value, file: &str) -> impl Fn(&Field) -> Option<&'static
             field.path.0.drain(..values.split_terminator('.').count());
             impact::first_of_field(&facts, &field)
         }
+        None if values.is_some() && gitops::is_procedure(field) => Some(gitops::PROCEDURE),
         None => impact::first_of_field(&facts, field),
     }
 }

@@ -42,6 +42,13 @@ pub static MOVED: &Fact = &Fact::new(
     rollout` prints the steps that prevent this",
     "https://fluxcd.io/flux/faq/",
 );
+pub static PROCEDURE: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::None,
+    "Flux uses this setting in the next installation or upgrade of the release",
+    "https://fluxcd.io/flux/components/helm/helmreleases/",
+);
 pub static NEW_ROOT: &Fact = &Fact::new(
     &[],
     "",
@@ -247,4 +254,9 @@ pub fn installs(side: &Side, release: &str) -> bool {
     let lists = |file: &&str| side.objects(file).iter().any(|own| own.name() == release);
     side.paths.contains(&values_file(release))
         || [RELEASES, OWN_RELEASES, APPLICATIONS].iter().any(lists)
+}
+
+/// Whether a field of a HelmRelease says only how Flux installs or upgrades the chart.
+pub fn is_procedure(field: &crate::compare::fields::Field) -> bool {
+    field.path.starts_with("spec.install") || field.path.starts_with("spec.upgrade")
 }
