@@ -10,10 +10,10 @@ local_chart() {
   [ -d "$chart" ] || chart=/var/tmp/charts/empty
 }
 
-# helmfile downloads an OCI chart before it installs the chart.
+# helmfile, and the install.sh of aic 0.8, download a chart before they install it.
 pull() {
   local_chart "$2"
-  while [ "$1" != --destination ]; do shift; done
+  while [ "$1" != --destination ] && [ "$1" != --untardir ]; do shift; done
   mkdir -p "$2"
   cp -r "$chart" "$2"
 }
