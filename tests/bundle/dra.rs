@@ -165,9 +165,6 @@ fn gpu_pods_stop_before_their_allocator_changes() {
         assert!(order.map(|text| steps.find(text).expect(&steps)).is_sorted(), "{steps}");
 
         let (cordoned, _) = steps.split_once(order[2]).unwrap();
-        assert_eq!(
-            cordoned.contains(" daemonset --cascade=foreground"),
-            *old == dra
-        );
+        assert_eq!(cordoned.contains(" daemonset --cascade=foreground"), *old == dra);
     }
 }

@@ -119,7 +119,10 @@ fn unnamed_nodes_are_drained_for_every_change_of_mig() {
 fn the_mig_manager_runs_until_the_last_partitions_are_gone() {
     let commands = commands(&compared(&with_mig("\"7g.80gb\""), &with_mig("")));
     let (before, after) = commands.split_once("mig.config=all-disabled").unwrap();
-    assert!(!before.contains("apply kubernetes/gpu") && after.contains("apply kubernetes/gpu"), "{commands}");
+    assert!(
+        !before.contains("apply kubernetes/gpu") && after.contains("apply kubernetes/gpu"),
+        "{commands}"
+    );
 }
 
 #[test]

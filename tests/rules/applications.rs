@@ -75,7 +75,10 @@ fn a_chart_shares_the_namespace_of_its_database() {
     let policies = objects(chart, "policy/db");
     assert!(objects("", "policy/db").iter().all(|own| policies.contains(own)));
     assert!(policies.iter().any(|own| own["metadata"]["name"] == "allow-charts"));
-    assert!(build_file(&compile(chart), "install/install.sh").contains("design=c --skip-crds --timeout"));
+    assert!(
+        build_file(&compile(chart), "install/install.sh")
+            .contains("design=c --skip-crds --timeout")
+    );
     assert!(compile(&format!("{chart}\nqueue team {{ namespace = \"db\" }}")).has_errors());
 }
 

@@ -76,6 +76,7 @@ pub(crate) const GUIDES: &[Guide] = guides![
     "reference/bundle",
     "reference/ownership",
     "reference/preflight",
+    "reference/host-changes",
     "reference/review-rules",
     "reference/rollouts",
     "reference/evidence",

@@ -279,3 +279,9 @@ impl<'a> Menu<'a> {
         format!("<h2 id=\"{}\">{part}</h2><p>{links}</p>", guides::anchor(part))
     }
 }
+
+/// The table of everything that a bundle can change on a host, as Markdown.
+#[doc(hidden)]
+pub fn host_effects() -> String {
+    crate::generate::lower::host_effects::reference()
+}

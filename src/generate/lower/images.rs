@@ -42,8 +42,21 @@ fn short_name(image: &str) -> &str {
 /// The NVIDIA operators append the node's operating system to the tag of a driver. Sources:
 /// gpu-operator v26.7.0, object_controls.go; network-operator v26.4.1, state_ofed.go.
 fn with_suffixes(c: &Compilation, image: String) -> Vec<String> {
-    let os = c.design.cluster.os.image_suffix().unwrap_or("OS");
-    let release = if matches!(c.design.cluster.os, Os::Rhel9 | Os::Rhel10) { ".MINOR" } else { "" };
+    let mut systems = Vec::from_iter(c.design.nvidia_pools().map(|pool| c.design.os_of(pool)));
+    if systems.is_empty() {
+        systems.push(c.design.cluster.os);
+    }
+
+    let mut images = BTreeSet::new();
+    for system in systems {
+        images.extend(with_suffixes_of(c, system, image.clone()));
+    }
+    images.into_iter().collect()
+}
+
+fn with_suffixes_of(c: &Compilation, system: Os, image: String) -> Vec<String> {
+    let os = system.image_suffix().unwrap_or("OS");
+    let release = if matches!(system, Os::Rhel9 | Os::Rhel10) { ".MINOR" } else { "" };
     match short_name(&image) {
         _ if !image.starts_with("nvcr.io/nvidia/") || image.contains('@') => vec![image],
         "driver" | "nvidia-fs" | "gdrdrv" => vec![format!("{image}-{os}")],

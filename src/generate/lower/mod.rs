@@ -9,6 +9,7 @@ mod distributions;
 mod empty_tables;
 pub mod existing;
 mod exports;
+pub(crate) mod host_effects;
 mod hosts;
 pub mod images;
 pub(crate) mod install;
@@ -37,6 +38,8 @@ use std::io::{self, Write};
 
 use crate::generate::Compilation;
 use crate::language::design::Component;
+use crate::language::design::Pool;
+use crate::language::design::effects::Effect;
 use crate::plan::objects::{kinds, metrics, proxy};
 pub use crate::plan::objects::{object, yaml};
 use object::Document;
@@ -61,6 +64,8 @@ pub struct Artifacts {
     pub files: BTreeMap<String, Content>,
     /// Additional kustomization settings, keyed by directory.
     pub folders: BTreeMap<String, FolderSettings>,
+    /// What the host files and steps change, by the name of the pool.
+    pub(crate) effects: BTreeMap<String, Vec<&'static Effect>>,
 }
 
 /// The settings for a directory's `kustomization.yaml`.
@@ -83,6 +88,11 @@ impl Artifacts {
                 },
             )
             .sum()
+    }
+
+    /// Records what the bundle changes on the hosts of a pool.
+    pub(crate) fn declare(&mut self, pool: &Pool, effects: &[&'static Effect]) {
+        self.effects.entry(pool.name.clone()).or_default().extend(effects);
     }
 
     /// Adds a text file.

@@ -397,4 +397,10 @@ impl Defaults {
 
     /// `kubernetes/nodes/apply.sh` fixes its kubectl context. Users keep snapshots of that file.
     pub(crate) const NODES_IN_ONE_CONTEXT: Self = Self::Eighth;
+
+    /// Operators write the firmware of NICs only with `write_firmware`.
+    pub(crate) const FIRMWARE_ON_REQUEST: Self = Self::Eighth;
+
+    /// Hosts with firewalld get Calico by default, because Cilium does not work beside it.
+    pub(crate) const CNI_BESIDE_FIREWALLD: Self = Self::Eighth;
 }

@@ -21,7 +21,8 @@ shape! {
         optional region: Text, "Cloud region. Required for `eks`, `gke` and `aks`.";
         default domain: Text = "\"cluster.local\"", "DNS domain of the cluster.";
         derived os: Os = "talos on Talos, rhcos on OpenShift, otherwise ubuntu_24_04",
-            "Operating system of the hosts. Cloud hosts use the provider's image.";
+            "Operating system of the hosts, unless a pool sets `os { release }`. Cloud hosts use \
+            the provider's image.";
         default host_gpu_driver: Bool = "false", "The hosts provide the GPU driver, so the GPU \
             operator installs none. Set it for Secure Boot, or to keep an installed driver.";
         default dns: Ips = "[]", "DNS servers that the hosts use. If unset, the playbooks keep \
@@ -54,6 +55,7 @@ shape! {
         once login: Login;
         once proxy: Proxy;
         once alerts: Alerts;
+        once keep: Keep;
     }
     rows [once::<Pods>(), once::<Services>()]
     flat "autoscaling", "Workload autoscaling." {
@@ -166,7 +168,8 @@ shape! {
 shape! {
     Pods = "pods", "The pod network. Defaults to 10.244.0.0/16 on kubeadm and Talos. Cloud \
         providers, k3s and RKE2 use their own defaults." {
-        derived cni: Cni = "ovn_kubernetes on OpenShift, gke on GKE, otherwise cilium",
+        derived cni: Cni = "ovn_kubernetes on OpenShift, gke on GKE, calico if hosts run RHEL, \
+            otherwise cilium",
             "CNI plugin.";
         later network: Of<Network> = "the only network that is not for rails or BMCs, or the only \
             such network with all nodes; none in a cloud",

@@ -17,7 +17,10 @@ impl Storage {
                 Some(self.class(Some(part(PartKind::Block).or(part(PartKind::Filesystem))?)))
             }
             StorageKind::LocalNvme(own) if own.provisioner == Provisioner::Static => None,
-            StorageKind::Lustre(_) | StorageKind::S3 { .. } | StorageKind::External { .. } => None,
+            StorageKind::Lustre(_)
+            | StorageKind::S3 { .. }
+            | StorageKind::Mounted { .. }
+            | StorageKind::External { .. } => None,
             _ => Some(self.class(None)),
         }
     }

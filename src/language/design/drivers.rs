@@ -33,6 +33,11 @@ models! {
             later network: Of<Network> = "the network that contains the address",
                 "Network on which the hosts reach the storage.";
         }
+        Mounted "A shared file system that the site has mounted on all hosts. Each volume names an \
+            `existing` directory of it." {
+            required path: Text, "Mount point on each host, such as `/nas`.";
+            optional capacity: Bytes, "Usable capacity.";
+        }
         External "An existing StorageClass." {
             required class: Text, "Name of the StorageClass.";
             default access: Words<Access> = "[read_write_once]", "Supported access modes.";
@@ -52,6 +57,11 @@ impl Storage {
             Nfs(s) | Lustre(s) | Weka(s) | Vast(s) | Beegfs(s) | Smb(s) => Some(s),
             _ => None,
         }
+    }
+
+    /// Where the site has mounted the file system on the hosts.
+    pub(crate) fn mount_point(&self) -> Option<&str> {
+        if let StorageKind::Mounted { path, .. } = &self.kind { Some(path) } else { None }
     }
 
     pub(crate) fn driver(&self) -> &'static Driver {
@@ -192,6 +202,7 @@ pub(crate) const DRIVERS: [&Driver; StorageWord::ALL.len()] = [
     &LONGHORN,
     &LOCAL_PATH,
     &OPENEBS,
+    &MOUNTED,
     &EXTERNAL,
 ];
 
@@ -226,6 +237,14 @@ const EXTERNAL: Driver = Driver {
     reserved_percent: 0,
     port: None,
     talos_extensions: &[],
+};
+
+/// The kubelet never applies an `fsGroup` to a directory of the host.
+const MOUNTED: Driver = Driver {
+    word: StorageWord::Mounted,
+    lifecycle: Lifecycle::MOUNTED,
+    new_volume: |_, _| NewVolume::Foreign { follows_group: false },
+    ..EXTERNAL
 };
 
 const CEPH: Driver = Driver {
@@ -350,9 +369,16 @@ const VAST: Driver = Driver {
 fn vast_class(storage: &Storage) -> Option<(String, Value)> {
     let StorageKind::Vast(server) = &storage.kind else { return None };
     let (host, path) = split_server(&server.server);
+
+    // The chart accepts only one of the two.
+    let (pool_key, pool) = match &server.vip_pool {
+        Some(name) => ("vipPool", name.as_str()),
+        None => ("vipPoolFQDN", host),
+    };
     let class = json!({
-        "secretName": storage.driver().secret.as_ref()?.name, "vipPoolFQDN": host,
-        "storagePath": format!("/{path}"), "viewPolicy": "default", "reclaimPolicy": "Retain",
+        "secretName": storage.driver().secret.as_ref()?.name, pool_key: pool,
+        "storagePath": format!("/{path}"),
+        "viewPolicy": server.view_policy.as_deref().unwrap_or("default"), "reclaimPolicy": "Retain",
         "mountOptions": server.options,
     });
     Some((storage.name.clone(), class))

@@ -50,7 +50,9 @@ shape! {
         default numa_scope as "scope": NumaScope = "container", "Whether resources are aligned per \
             container or per pod.";
     }
-    flat "os", "Additional operating system settings for the pool's hosts." {
+    flat "os", "Operating system settings for the pool's hosts." {
+        later os as "release": Os = "the cluster's `os`", "Operating system of these hosts. \
+            Ubuntu, Debian and RHEL can share a cluster.";
         filled sysctls: TextMap, "Kernel parameters. They take precedence over generated values.";
         filled kernel_args: Texts, "Additional kernel command-line arguments.";
         filled packages: Texts, "Packages to install with apt or dnf.";
@@ -61,6 +63,7 @@ shape! {
         once gpu: PoolGpu;
         once rdma: PoolRdma;
         once nodes: NodeGroup;
+        once keep: Keep;
     }
     computed {
         gpus: Type::Int, "Total number of GPUs in the pool.";
@@ -229,6 +232,9 @@ shape! {
         filled fabrics as "fabric": Several<Fabric>,
             "Fabrics whose ports are allocated to pods. Defaults to the only InfiniBand or RoCE \
             fabric.";
+        default write_firmware: Bool = "false", "Let the operators write the number of virtual \
+            functions, the link type and, on Talos and OpenShift, the settings for lossless RoCE to \
+            the NICs' firmware. Each change reboots the host, and some hosts need a power cycle.";
     }
     models mode: Rdma, true;
 }

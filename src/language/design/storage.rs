@@ -98,6 +98,11 @@ shape! {
         default options: Texts = "[]", "Mount options. For NFS and VAST, `proto=rdma` selects \
             RDMA.";
         #[serde(skip_serializing_if = "Option::is_none")]
+        optional vip_pool: Text, "For VAST, the name of the VIP pool. `server` is then one of the \
+            pool's addresses. Without it, `server` is the pool's DNS name.";
+        #[serde(skip_serializing_if = "Option::is_none")]
+        later view_policy: Text = "default", "For VAST, the view policy of new volumes.";
+        #[serde(skip_serializing_if = "Option::is_none")]
         later network: Of<Network> = "the network that contains the address",
             "Network on which the hosts reach the storage.";
     }
@@ -336,7 +341,9 @@ impl Storage {
     /// The declared usable capacity of a backend whose capacity is not calculated from disks.
     pub fn declared_capacity(&self) -> Option<Quantity> {
         match &self.kind {
-            StorageKind::External { capacity, .. } => *capacity,
+            StorageKind::External { capacity, .. } | StorageKind::Mounted { capacity, .. } => {
+                *capacity
+            }
             StorageKind::LocalPath(folder) | StorageKind::Openebs(folder) => folder.capacity,
             StorageKind::Longhorn(Longhorn { hosts, capacity, replicas, .. }) => {
                 let share = crate::support::base::Rational::new(
@@ -416,7 +423,7 @@ shape! {
             the volume.";
         #[serde(skip_serializing_if = "Option::is_none")]
         optional existing: Text, "Directory with existing data to mount, relative to the storage's \
-            export or bucket. `\".\"` is the whole export. With `host`, an absolute path. On \
+            export, mount point or bucket. `\".\"` is the whole export. With `host`, an absolute path. On \
             `external` storage, the name of an existing PVC in the namespace of each workload.";
         #[serde(skip_serializing_if = "Option::is_none")]
         optional host: Of<Host>, "Host that has the directory `existing`. The pods run there. \

@@ -58,6 +58,22 @@ impl Builder<'_, '_> {
     }
 }
 
+/// RHEL runs firewalld by default, which drops the packets that Cilium redirects. Source:
+/// cilium/cilium, issue 35388.
+pub(super) fn choose_cni_for_firewalld(design: &mut Design) {
+    let mut systems = design.pools.iter().filter_map(|pool| pool.os).chain([design.cluster.os]);
+    let has_firewalld = design.installs_cluster() && systems.any(|os| os.family() == Family::Rhel);
+
+    let cluster = &mut design.cluster;
+    if let Some(pods) = &mut cluster.pods
+        && has_firewalld
+        && cluster.at.set("pods.cni").is_none()
+        && pods.encapsulation != Encapsulation::Geneve
+    {
+        pods.cni = Cni::Calico;
+    }
+}
+
 /// Other distributions have default CIDRs, and an existing cluster keeps its current CIDRs.
 fn needs_cidrs(cluster: &Cluster) -> bool {
     let distribution = cluster.distribution;

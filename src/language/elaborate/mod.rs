@@ -288,6 +288,9 @@ impl<'l> Builder<'_, 'l> {
             self.read_all(&objects["control_plane"], |r| self.control_plane(r)).pop();
         design.pools = self.read_all(&objects["pool"], |r| self.pool(&design, r)).into();
         pool::add_hosts_on_demand(&mut design);
+        if self.lock.has(Defaults::CNI_BESIDE_FIREWALLD) {
+            cluster::choose_cni_for_firewalld(&mut design);
+        }
 
         design.storages = self.read_all(&objects["storage"], |r| self.storage(&design, r)).into();
         design.volumes = self.read_all(&objects["volume"], |r| Volume::read(r)).into();

@@ -109,7 +109,8 @@ impl Builder<'_, '_> {
         let model = hosts.first().and_then(|host| design.hosts[*host].system.gpu_model());
 
         // A newer operating system can lack an image of the usual branch.
-        let oldest = design.cluster.os.oldest_nvidia_branch();
+        let release = r.group("os").and_then(|os| Os::parse(&os.text("release")?));
+        let oldest = release.unwrap_or(design.cluster.os).oldest_nvidia_branch();
         let nvidia = oldest.map_or(NVIDIA_DRIVER, |oldest| oldest.max(NVIDIA_DRIVER)).to_string();
         let driver = match model.and_then(|gpu| GpuVendor::parse(gpu.product.vendor.as_ref()?)) {
             Some(GpuVendor::Nvidia) => Some(nvidia.as_str()),

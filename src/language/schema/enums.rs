@@ -207,7 +207,8 @@ words! {
     StorageWord {
         Ceph = "ceph", LocalNvme = "local_nvme", Nfs = "nfs", Lustre = "lustre", Weka = "weka",
         Vast = "vast", Beegfs = "beegfs", Smb = "smb", Longhorn = "longhorn",
-        LocalPath = "local_path", Openebs = "openebs", S3 = "s3", External = "external",
+        LocalPath = "local_path", Openebs = "openebs", S3 = "s3", Mounted = "mounted",
+        External = "external",
     }
     /// Access mode of a volume.
     Access {

@@ -159,13 +159,14 @@ fn check_driver_image(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
         return None;
     }
 
-    cluster.os.image_suffix()?;
-    let Some(oldest) = cluster.os.oldest_nvidia_branch() else {
+    let os = cx.design.os_of(pool);
+    os.image_suffix()?;
+    let Some(oldest) = os.oldest_nvidia_branch() else {
         // It is only a warning, because a mirror can hold an image that the user has built.
         return Some(
-            RULE.diagnostic(format!("NVIDIA has no driver image for `{}`", cluster.os))
+            RULE.diagnostic(format!("NVIDIA has no driver image for `{os}`"))
                 .with_severity(Severity::Warning)
-                .at(cluster.at.field("os"), "set here")
+                .at(pool.at.set("os.release").unwrap_or(cluster.at.field("os")), "set here")
                 .at(pool.at.head, "needs the driver")
                 .help(
                     "install the driver on the hosts, and set `host_gpu_driver = true` in \
@@ -177,7 +178,7 @@ fn check_driver_image(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
         return None;
     }
 
-    let message = format!("NVIDIA has no image of driver {driver} for `{}`", cluster.os);
+    let message = format!("NVIDIA has no image of driver {driver} for `{os}`");
     Some(RULE.diagnostic_since("0.5.0", pool.at.field("gpu.driver"), message).help(format!(
         "set `driver = \"{oldest}\"`, or install the driver on the hosts and set \
         `host_gpu_driver = true` in the cluster"

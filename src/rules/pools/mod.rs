@@ -17,6 +17,8 @@ pub(super) mod shared_cpu_core;
 pub(super) mod single_numa_node;
 pub(super) mod too_many_numa_nodes;
 pub(super) mod uneven_numa;
+pub(super) mod unkeepable;
+pub(super) mod unwritten_firmware;
 
 use super::{Context, Rule};
 use crate::language::design::Pool;
@@ -40,6 +42,8 @@ pub static RULES: &[&Rule] = &[
     &mismatched_devices::RULE,
     &too_many_numa_nodes::RULE,
     &little_host_memory::RULE,
+    &unkeepable::RULE,
+    &unwritten_firmware::RULE,
 ];
 
 fn threads_per_core(cx: &Context, pool: &Pool) -> i64 {

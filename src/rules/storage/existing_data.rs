@@ -25,6 +25,9 @@ fn check(cx: &Context, report: &mut Report) {
         report.extend(match volume.existing_directory() {
             _ if let Some(claim) = design.existing_claim(volume) => check_claim(volume, claim),
             Some(directory) => check_existing(design, volume, directory),
+            None if design.storages[volume.storage].mount_point().is_some() => {
+                Some(without_mounted_directory(volume))
+            }
             None if volume.host.is_some() => Some(without_directory(volume)),
             None => check_mode(design, volume).or_else(|| check_empty(design, id, volume)),
         });
@@ -73,6 +76,7 @@ fn check_existing(design: &Design, volume: &Volume, directory: &str) -> Option<D
         )
     } else if volume.host.is_none()
         && storage.file_server().is_none()
+        && storage.mount_point().is_none()
         && storage.word() != StorageWord::S3
     {
         (
@@ -109,6 +113,12 @@ fn without_directory(volume: &Volume) -> Diagnostic {
         .help("set `existing` to the absolute path of the directory")
 }
 
+fn without_mounted_directory(volume: &Volume) -> Diagnostic {
+    RULE.diagnostic(format!("volume `{}` names no directory of its mounted storage", volume.name))
+        .at(volume.at.field("storage"), "this storage creates no directories")
+        .help("create a directory below the mount point, and set `existing` to its relative path")
+}
+
 fn check_host(design: &Design, workload: &Workload, pool: &Pool) -> Option<Diagnostic> {
     let first = design.hosts_with_data(workload).next()?;
     let problem = if !pool.hosts.contains(&first) {
@@ -132,7 +142,10 @@ fn check_host(design: &Design, workload: &Workload, pool: &Pool) -> Option<Diagn
 
 /// The rest of an absolute path that starts with the export.
 fn below_export<'a>(storage: &Storage, volume: &'a Volume) -> Option<&'a str> {
-    let (_, export) = split_server(&storage.file_server()?.server);
+    let export = match storage.mount_point() {
+        Some(path) => path,
+        None => split_server(&storage.file_server()?.server).1,
+    };
     let export = Some(export.trim_matches('/')).filter(|own| !own.is_empty())?;
 
     let rest = volume.existing.as_ref()?.strip_prefix('/')?.strip_prefix(export)?;

@@ -1,5 +1,6 @@
 use std::collections::BTreeSet;
 
+use crate::language::design::FileServer;
 use crate::language::design::{
     Capability, Cluster, Component, Longhorn, Storage, StorageId, StorageWord,
 };
@@ -35,7 +36,7 @@ fn check(cx: &Context, report: &mut Report) {
     }
 }
 
-fn path_cases(cluster: &Cluster, storage: &Storage) -> [Case; 5] {
+fn path_cases(cluster: &Cluster, storage: &Storage) -> [Case; 6] {
     let (folder, kind) = (storage.folder(), storage.word());
     let is_path = |path: &str| {
         path.len() > 1
@@ -43,9 +44,20 @@ fn path_cases(cluster: &Cluster, storage: &Storage) -> [Case; 5] {
             && !path.contains("..")
             && path.chars().all(|c| c.is_ascii_alphanumeric() || "/-_.".contains(c))
     };
+    let of_vast = storage.file_server().and_then(|server| match server {
+        FileServer { vip_pool: Some(_), .. } => Some("vip_pool"),
+        FileServer { view_policy: Some(_), .. } => Some("view_policy"),
+        _ => None,
+    });
     [
         (
-            !folder.as_deref().is_none_or(is_path),
+            of_vast.is_some() && kind != StorageWord::Vast,
+            of_vast.unwrap_or_default(),
+            "has a field that only VAST has",
+            "remove `vip_pool` and `view_policy`",
+        ),
+        (
+            !folder.as_deref().or(storage.mount_point()).is_none_or(is_path),
             "path",
             "has an invalid host path",
             "use an absolute path without `..`, such as `/var/mnt/data`",

@@ -153,7 +153,17 @@ do_apply_crds() {
   write_objects
 
   table 'is_definition() && $STATE == "absent" { print $KEY }' "$work/objects" >"$work/created"
-  [ ! -s "$work/created" ] || xargs kubectl wait --for=condition=Established --timeout=5m <"$work/created" >/dev/null
+  [ ! -s "$work/created" ] || wait_until_established "$work/created"
+}
+
+# kubectl gives up at once on a CRD that has no conditions yet.
+wait_until_established() {
+  for pause in 1 2 5 10; do
+    xargs kubectl wait --for=condition=Established --timeout=1m <"$1" >/dev/null 2>"$work/waited" && return
+    sleep "$pause"
+  done
+
+  fail "The API server does not serve the new CRDs: $(cat "$work/waited")"
 }
 
 write_objects() {

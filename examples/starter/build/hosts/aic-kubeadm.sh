@@ -234,7 +234,7 @@ check_services() {
   uses_systemd_cgroups
 }
 
-# services CONTAINERD RUNC: keeps a preinstalled containerd, and its configuration if it is usable.
+# services CONTAINERD RUNC [--keep-selinux]: keeps a preinstalled containerd, and its configuration if it is usable.
 do_services() {
   find_architecture
   mkdir -p $state
@@ -251,7 +251,7 @@ do_services() {
   if unit_is kubelet LoadState not-found; then
     write_kubelet_unit
   fi
-  relax_selinux
+  [ "${3:-}" = --keep-selinux ] || relax_selinux
 
   systemctl daemon-reload
   systemctl restart containerd
@@ -282,6 +282,26 @@ do_logins() {
 
   systemctl restart containerd
   rm $state/loading-logins
+}
+
+has_handler() {
+  has containerd || return 1
+  dump=$(containerd config dump) || fail 'containerd cannot read its configuration; a kept toolkit needs containerd 2'
+  case $dump in
+    *runtimes.nvidia\]*) ;;
+    *) return 1 ;;
+  esac
+}
+
+check_handler() { [ ! -e $state/loading-handler ] && has_handler; }
+
+do_handler() {
+  mkdir -p $state
+  touch $state/loading-handler
+  has_handler || fail 'containerd lacks the handler nvidia; in /etc/containerd/config.toml, add /etc/containerd/conf.d/*.toml to "imports"'
+
+  systemctl restart containerd
+  rm $state/loading-handler
 }
 
 # Joining

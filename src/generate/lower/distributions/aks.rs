@@ -13,6 +13,7 @@ use super::super::kinds::non_empty;
 use super::terraform::{Configuration, Group, groups, identifier};
 use super::{Platform, minor, set, taint};
 use crate::generate::Compilation;
+use crate::language::design::effects;
 use crate::language::design::{Capacity, Cni, Manager, NodeGroup, NumaPolicy, Pool};
 use crate::plan::topology::addresses::nth;
 use crate::support::versions::clouds::aks_pool_name;
@@ -24,6 +25,9 @@ impl Platform for Aks {
     fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) {
         artifacts.text("cluster/main.tf.json", configuration(c));
         artifacts.text("cluster/README.md", page(c));
+        for group in groups(c) {
+            artifacts.declare(group.pool, &[effects::NO_OS_PATCHES]);
+        }
     }
 }
 

@@ -17,6 +17,7 @@ use super::super::object::{Document, ObjectBuilder};
 use super::terraform::{Configuration, Group, groups, identifier};
 use super::{Platform, minor, set};
 use crate::generate::Compilation;
+use crate::language::design::effects;
 use crate::language::design::{
     Capacity, HugePages, Manager, NodeGroup, NumaPolicy, Pods, Pool, Rdma, Sharing, SharingMode,
 };
@@ -32,6 +33,9 @@ impl Platform for Gke {
         artifacts.text("cluster/main.tf.json", configuration(c));
         artifacts.objects("cluster/networks.yaml", networks(c));
         artifacts.text("cluster/README.md", page(c));
+        for group in groups(c) {
+            artifacts.declare(group.pool, &[effects::NODE_UPGRADES]);
+        }
     }
 }
 

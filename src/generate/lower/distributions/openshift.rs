@@ -29,6 +29,7 @@ use super::super::kubernetes::drained_at_once;
 use super::super::object::{Document, ObjectBuilder};
 use super::{Platform, control_plane_hosts, node_ranges, pools, set};
 use crate::generate::Compilation;
+use crate::language::design::effects;
 use crate::language::design::{
     self, ControlPlane, Manager, NumaPolicy, Pods, Pool, PoolId, PoolRole, Vip,
 };
@@ -44,6 +45,12 @@ impl Platform for Openshift {
         for (id, pool) in pools(c) {
             let path = format!("cluster/manifests/{}.yaml", pool.name);
             artifacts.objects(path, machines(c, id, pool));
+
+            artifacts.declare(pool, &[effects::OPERATING_SYSTEM, effects::KUBERNETES]);
+            artifacts.declare(pool, &hosts::kernel_effects(c, pool));
+            for file in hosts::files(c, pool, &[]) {
+                artifacts.declare(pool, &file.effects);
+            }
         }
         let has_macs = agent::has_all_macs(c);
         hosts_files(c, has_macs, artifacts);
@@ -396,7 +403,7 @@ fn ignition(c: &Compilation, pool: &Pool) -> Value {
 /// A pool's host files, and the systemd units that run its scripts.
 fn files_and_units(c: &Compilation, pool: &Pool) -> (Vec<Value>, Vec<Value>) {
     let (mut files, mut units) = (Vec::new(), Vec::new());
-    for HostFile { name, target, text } in hosts::files(c, pool, &[]) {
+    for HostFile { name, target, text, .. } in hosts::files(c, pool, &[]) {
         match target {
             // OpenShift manages login limits, and the storage operator manages volume groups.
             _ if name == "limits" || name.starts_with("lvm") => {}

@@ -20,6 +20,7 @@ use crate::generate::Compilation;
 use crate::generate::lower::control_plane::address::VipFile;
 use crate::language::design::DeviceKind;
 use crate::language::design::disks::Disks;
+use crate::language::design::effects;
 use crate::language::design::install_disk::SizeLimit;
 use crate::language::design::registries::Redirect;
 use crate::language::design::{
@@ -33,7 +34,22 @@ pub struct Talos;
 
 impl Platform for Talos {
     fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) {
-        pools(c).for_each(|(id, pool)| pool_files(c, id, pool, artifacts));
+        for (id, pool) in pools(c) {
+            pool_files(c, id, pool, artifacts);
+            artifacts
+                .declare(pool, &[effects::OPERATING_SYSTEM, effects::KUBERNETES, effects::SYSCTLS]);
+            artifacts.declare(pool, &hosts::kernel_effects(c, pool));
+            if c.design
+                .control_plane
+                .iter()
+                .any(|plane| pool.hosts.iter().any(|host| plane.hosts.contains(host)))
+            {
+                artifacts.declare(pool, &[effects::METRICS_PORTS]);
+            }
+            if c.design.cluster.ca.is_some() {
+                artifacts.declare(pool, &[effects::CA]);
+            }
+        }
         let shared = [cluster_patch(c)]
             .into_iter()
             .chain(environment(c))

@@ -53,7 +53,7 @@ fn pool_file(c: &Compilation, pool: &Pool, files: &[HostFile]) -> Document {
 /// Converts host files to Butane files and systemd units. Each script gets a unit that runs it.
 fn files_and_units(files: &[HostFile]) -> (Vec<Value>, Vec<Value>) {
     let (mut stored, mut units) = (Vec::new(), Vec::new());
-    for HostFile { name, target, text } in files {
+    for HostFile { name, target, text, .. } in files {
         match target {
             Target::At(path) if path.ends_with(".service") => units.push(enabled_unit(name, text)),
             Target::At(path) => stored.push(file(path, 0o644, text)),

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::HostFile;
 use crate::generate::Compilation;
+use crate::language::design::effects;
 use crate::language::design::{Defaults, Family, HostId, Pool, Storage, StorageKind};
 
 const PATH: &str = "/etc/modprobe.d/91-aic-lnet.conf";
@@ -59,5 +60,5 @@ pub(super) fn file(c: &Compilation, pool: &Pool) -> Option<HostFile> {
         options lnet networks=\"{}\"\n",
         Vec::from_iter(networks).join(",")
     );
-    Some(HostFile::at("lnet.conf", PATH, text))
+    Some(HostFile::at(effects::MODULES, "lnet.conf", PATH, text))
 }

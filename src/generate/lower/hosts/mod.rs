@@ -24,6 +24,8 @@ use super::object::Document;
 use crate::generate::Compilation;
 use crate::language::design::Defaults;
 use crate::language::design::devices::Ports;
+use crate::language::design::effects::{self, Effect};
+use crate::language::design::{Capability, Kept};
 use crate::language::design::{
     DeviceKind, Family, GpuVendor, HostId, HugePages, Iommu, Ipam, Network, NetworkId, Nic, Os,
     Pool, PoolId, PoolRole, PortRef, Rdma, System,
@@ -39,19 +41,25 @@ pub struct HostFile {
     pub target: Target,
     /// The file contents.
     pub text: String,
+    /// What the file changes on a host.
+    pub(crate) effects: Vec<&'static Effect>,
 }
 
 impl HostFile {
-    fn at(name: &str, path: &str, text: String) -> Self {
-        Self { name: name.to_owned(), target: Target::At(path.to_owned()), text }
+    fn new(effect: &'static Effect, name: &str, target: Target, text: String) -> Self {
+        Self { name: name.to_owned(), target, text, effects: vec![effect] }
     }
 
-    fn boot(name: &str, text: impl Into<String>) -> Self {
-        Self { name: name.to_owned(), target: Target::Boot, text: text.into() }
+    fn at(effect: &'static Effect, name: &str, path: &str, text: String) -> Self {
+        Self::new(effect, name, Target::At(path.to_owned()), text)
     }
 
-    fn once(name: &str, text: impl Into<String>) -> Self {
-        Self { name: name.to_owned(), target: Target::Once, text: text.into() }
+    fn boot(effect: &'static Effect, name: &str, text: impl Into<String>) -> Self {
+        Self::new(effect, name, Target::Boot, text.into())
+    }
+
+    fn once(effect: &'static Effect, name: &str, text: impl Into<String>) -> Self {
+        Self::new(effect, name, Target::Once, text.into())
     }
 }
 
@@ -72,7 +80,12 @@ pub fn common(c: &Compilation, id: PoolId, units: &[&str], artifacts: &mut Artif
     let dir = format!("hosts/{}", pool.name);
     artifacts.text(format!("{dir}/hosts.csv"), table(c, pool));
     let files = files(c, pool, units);
-    match c.design.cluster.os.family() {
+    for file in &files {
+        artifacts.declare(pool, &file.effects);
+    }
+    artifacts.declare(pool, &kernel_effects(c, pool));
+
+    match c.design.os_of(pool).family() {
         // The Talos and OpenShift modules write their own host configuration.
         Family::Ubuntu | Family::Talos | Family::Rhcos => {
             artifacts.objects(format!("{dir}/netplan.yaml"), netplan::netplan(c, pool))
@@ -80,7 +93,9 @@ pub fn common(c: &Compilation, id: PoolId, units: &[&str], artifacts: &mut Artif
         Family::Rhel => artifacts.objects(format!("{dir}/nmstate.yaml"), nmstate::nmstate(c, pool)),
         Family::Flatcar => return flatcar::lower(c, pool, &files, artifacts),
     }
-    artifacts.text(format!("{dir}/kernel-cmdline"), kernel(c, pool));
+    if !c.design.keeps(pool, Kept::Kernel) {
+        artifacts.text(format!("{dir}/kernel-cmdline"), kernel(c, pool));
+    }
     for HostFile { name, text, .. } in files {
         artifacts.text(format!("{dir}/{name}"), text);
     }
@@ -95,7 +110,8 @@ pub fn common(c: &Compilation, id: PoolId, units: &[&str], artifacts: &mut Artif
 /// Writes only the disk scripts, for hosts that the bundle does not install.
 pub(super) fn disk_scripts(c: &Compilation, artifacts: &mut Artifacts) {
     for pool in c.design.pools.iter() {
-        for HostFile { name, text, .. } in scripts::disk_scripts(c, pool) {
+        for HostFile { name, text, effects, .. } in scripts::disk_scripts(c, pool) {
+            artifacts.declare(pool, &effects);
             artifacts.text(format!("hosts/{}/{name}", pool.name), text);
         }
     }
@@ -106,16 +122,28 @@ pub const LOGIND: &str = "/etc/systemd/logind.conf.d/zz-aic.conf";
 
 /// A pool's host files, except the kernel arguments and network configuration.
 pub fn files(c: &Compilation, pool: &Pool, units: &[&str]) -> Vec<HostFile> {
+    let os = c.design.os_of(pool);
     let mut out = vec![
-        HostFile::at("sysctl.conf", "/etc/sysctl.d/90-aic.conf", sysctl(pool)),
-        HostFile::at("modprobe.conf", "/etc/modprobe.d/90-aic.conf", modprobe(c, pool)),
-        HostFile::at("limits", "/etc/security/limits.d/90-aic.conf", login_limits(pool, units)),
+        HostFile::at(effects::SYSCTLS, "sysctl.conf", "/etc/sysctl.d/90-aic.conf", sysctl(pool)),
+        HostFile::at(
+            effects::MODULES,
+            "modprobe.conf",
+            "/etc/modprobe.d/90-aic.conf",
+            modprobe(c, pool),
+        ),
+        HostFile::at(
+            effects::LIMITS,
+            "limits",
+            "/etc/security/limits.d/90-aic.conf",
+            login_limits(pool, units),
+        ),
     ];
     out.extend(units.iter().map(|unit| limits(pool, unit)));
     out.extend(registries::files(&c.design.cluster));
-    out.extend(registries::ca_files(&c.design.cluster, units));
-    out.extend(proxy::files(c, units));
-    out.extend(ntp_config(c));
+    out.extend(registries::ca_files(&c.design.cluster, os, units));
+    out.extend(proxy::files(c, os, units));
+    out.extend(ntp_config(c, os));
+    out.extend(nvidia_handler(c, pool));
     out.extend(driver_upgrades(c, pool));
     out.extend(roce::script(c, pool));
     out.extend(dhcp_unit(c, pool));
@@ -127,7 +155,46 @@ pub fn files(c: &Compilation, pool: &Pool, units: &[&str]) -> Vec<HostFile> {
     out.extend(scripts::services(c, pool));
     out.extend(scripts::disk_scripts(c, pool));
     out.extend(user_files(c, pool));
+
+    out.retain(|file| !file.effects.iter().any(|effect| effect.is_kept(&c.design, pool)));
     out
+}
+
+/// The modules that the files of a pool load, which a kept kernel must have without them.
+pub(super) fn needed_modules(c: &Compilation, pool: &Pool) -> Vec<String> {
+    let files = [modules(c, pool), storage_modules(c), sysctl_modules(c, pool)];
+    let lines = files.iter().flatten().flat_map(|file| file.text.lines());
+    lines.filter(|line| !line.starts_with('#')).map(str::to_owned).collect()
+}
+
+/// What the kernel arguments of a pool change.
+pub(super) fn kernel_effects(c: &Compilation, pool: &Pool) -> Vec<&'static Effect> {
+    let arguments = kernel_arguments(c, pool);
+    let mut found = vec![effects::KERNEL_ARGUMENTS];
+    if arguments.iter().any(|argument| argument == "iommu=pt" || argument == "iommu=off") {
+        found.push(effects::IOMMU);
+    }
+    found
+}
+
+/// The operator's toolkit would register this handler. k3s and RKE2 find a host's toolkit themselves.
+/// Source: NVIDIA/nvidia-container-toolkit, `nvidia-ctk runtime configure`.
+pub(super) fn nvidia_handler(c: &Compilation, pool: &Pool) -> Option<HostFile> {
+    let design = &c.design;
+    let has_nvidia = pool.gpu.is_some() && design.gpu_vendor(pool) == GpuVendor::Nvidia;
+    let finds_toolkit = design.cluster.distribution.has(Capability::OwnRuntime);
+    if !has_nvidia || !design.keeps(pool, Kept::Toolkit) || finds_toolkit {
+        return None;
+    }
+
+    let path = "/etc/containerd/conf.d/90-aic-nvidia.toml";
+    let runtime = "plugins.\"io.containerd.cri.v1.runtime\".containerd.runtimes.nvidia";
+    let text = format!(
+        "# {path}\nversion = 3\n[{runtime}]\n  runtime_type = \"io.containerd.runc.v2\"\n\
+        [{runtime}.options]\n  BinaryName = \"/usr/bin/nvidia-container-runtime\"\n  \
+        SystemdCgroup = true\n"
+    );
+    Some(HostFile::at(effects::NVIDIA_HANDLER, "nvidia-handler.toml", path, text))
 }
 
 /// Creates a document for one host. `comment` explains how to install it.
@@ -145,7 +212,7 @@ fn limits(pool: &Pool, unit: &str) -> HostFile {
         "# {path}\n[Service]\nLimitNOFILE=1048576\nLimitNPROC=infinity\nTasksMax=infinity\n{}",
         if pool.rdma.is_some() { pin } else { "" }
     );
-    HostFile::at(&format!("{unit}-limits.conf"), &path, text)
+    HostFile::at(effects::LIMITS, &format!("{unit}-limits.conf"), &path, text)
 }
 
 /// The files and packages of a pool's `os` block.
@@ -153,10 +220,12 @@ fn user_files(c: &Compilation, pool: &Pool) -> Vec<HostFile> {
     let mut files: Vec<_> = pool
         .files
         .iter()
-        .map(|(path, text)| HostFile::at(&format!("files{path}"), path, text.clone()))
+        .map(|(path, text)| {
+            HostFile::at(effects::USER_FILES, &format!("files{path}"), path, text.clone())
+        })
         .collect();
     if !pool.packages.is_empty() {
-        let install = if c.design.cluster.os.family() == Family::Rhel {
+        let install = if c.design.os_of(pool).family() == Family::Rhel {
             "dnf"
         } else {
             "apt-get update\napt-get"
@@ -167,6 +236,7 @@ fn user_files(c: &Compilation, pool: &Pool) -> Vec<HostFile> {
             .map(|name| crate::support::base::escape::shell_word(name))
             .collect();
         files.push(HostFile::once(
+            effects::USER_PACKAGES,
             "packages.sh",
             format!(
                 "#!/bin/sh\n# Installs the packages in `os.packages`.\nset -eu\n{install} install \
@@ -196,14 +266,14 @@ fn modules(c: &Compilation, pool: &Pool) -> Option<HostFile> {
     let needed = has_nvidia
         || c.design.lock.has(Defaults::RDMA_MODULES)
         || Ports::each(&c.design, pool).any(Ports::has_own_plugin);
-    needed.then(|| HostFile::at("modules.conf", path, text))
+    needed.then(|| HostFile::at(effects::MODULES, "modules.conf", path, text))
 }
 
 /// New libraries do not work with the loaded module. Source: kubespray, issue 8540.
 fn driver_upgrades(c: &Compilation, pool: &Pool) -> Option<HostFile> {
     let cluster = &c.design.cluster;
     let has_nvidia = pool.gpu.is_some() && c.design.gpu_vendor(pool) == GpuVendor::Nvidia;
-    if !has_nvidia || !cluster.host_gpu_driver || cluster.os.family() != Family::Ubuntu {
+    if !has_nvidia || !cluster.host_gpu_driver || c.design.os_of(pool).family() != Family::Ubuntu {
         return None;
     }
 
@@ -212,7 +282,7 @@ fn driver_upgrades(c: &Compilation, pool: &Pool) -> Option<HostFile> {
         "# {path}: after a driver upgrade, new GPU pods fail until the next reboot.\n\
         Unattended-Upgrade::Package-Blacklist {{ \".*nvidia\"; \"cuda-drivers\"; }};\n"
     );
-    Some(HostFile::at("apt-nvidia.conf", path, text))
+    Some(HostFile::at(effects::DRIVER_HOLD, "apt-nvidia.conf", path, text))
 }
 
 /// A sysctl exists only while its module is loaded. Source: sysctl.d(5).
@@ -225,15 +295,17 @@ fn sysctl_modules(c: &Compilation, pool: &Pool) -> Option<HostFile> {
     }
 
     let path = "/etc/modules-load.d/92-aic-sysctl.conf";
-    (!modules.is_empty() && c.design.lock.has(Defaults::SYSCTL_MODULES))
-        .then(|| HostFile::at("sysctl-modules.conf", path, format!("# {path}\n{modules}")))
+    (!modules.is_empty() && c.design.lock.has(Defaults::SYSCTL_MODULES)).then(|| {
+        HostFile::at(effects::MODULES, "sysctl-modules.conf", path, format!("# {path}\n{modules}"))
+    })
 }
 
 /// NVMe-oF CSI drivers expect the node to load the transport's module.
 fn storage_modules(c: &Compilation) -> Option<HostFile> {
     let (path, modules) = ("/etc/modules-load.d/91-aic-storage.conf", c.design.storage_modules());
     let text = format!("# {path}: NVMe over Fabrics\n{}\n", modules.join("\n"));
-    (!modules.is_empty()).then(|| HostFile::at("storage-modules.conf", path, text))
+    (!modules.is_empty())
+        .then(|| HostFile::at(effects::MODULES, "storage-modules.conf", path, text))
 }
 
 fn has_infiniband(c: &Compilation, ports: &[RailPort]) -> bool {
@@ -254,9 +326,9 @@ fn nic(c: &Compilation, port: PortRef) -> Option<&Nic> {
 }
 
 /// The configuration for the host's NTP client, if the design lists NTP servers.
-pub fn ntp_config(c: &Compilation) -> Option<HostFile> {
+fn ntp_config(c: &Compilation, os: Os) -> Option<HostFile> {
     let servers = &c.design.cluster.ntp;
-    let file = match c.design.cluster.os.family() {
+    let file = match os.family() {
         Family::Ubuntu | Family::Flatcar | Family::Talos => timesyncd,
         Family::Rhel | Family::Rhcos => chrony,
     };
@@ -266,7 +338,7 @@ pub fn ntp_config(c: &Compilation) -> Option<HostFile> {
 fn timesyncd(servers: &[String]) -> HostFile {
     let path = "/etc/systemd/timesyncd.conf.d/90-aic.conf";
     let text = format!("# {path}\n[Time]\nNTP={}\n", servers.join(" "));
-    HostFile::at("timesyncd.conf", path, text)
+    HostFile::at(effects::TIME, "timesyncd.conf", path, text)
 }
 
 fn chrony(servers: &[String]) -> HostFile {
@@ -276,7 +348,7 @@ fn chrony(servers: &[String]) -> HostFile {
         "# {path}, in place of the distribution's\n{lines}\
         driftfile /var/lib/chrony/drift\nmakestep 1.0 3\nrtcsync\nlogdir /var/log/chrony\n"
     );
-    HostFile::at("chrony.conf", path, text)
+    HostFile::at(effects::TIME, "chrony.conf", path, text)
 }
 
 fn login_limits(pool: &Pool, units: &[&str]) -> String {
@@ -305,7 +377,9 @@ fn dhcp_unit(c: &Compilation, pool: &Pool) -> Option<HostFile> {
     let rdma = pool.rdma.as_ref().filter(|rdma| rdma.mode.by_network_operator())?;
     let mut networks = c.design.networks.iter().filter(|n| rdma.fabrics.contains(&n.fabric));
     let path = "/etc/systemd/system/cni-dhcp.service";
-    networks.any(uses_dhcp).then(|| HostFile::at("cni-dhcp.service", path, DHCP_UNIT.into()))
+    networks
+        .any(uses_dhcp)
+        .then(|| HostFile::at(effects::DHCP_DAEMON, "cni-dhcp.service", path, DHCP_UNIT.into()))
 }
 
 /// Whether pods get their addresses on this network from DHCP.
@@ -395,7 +469,7 @@ fn modprobe(c: &Compilation, pool: &Pool) -> String {
             not take the GPU\nblacklist nouveau\noptions nouveau modeset=0\n",
         );
         // Source: Ubuntu's bug 2150845.
-        if c.design.cluster.os == Os::Ubuntu2604 && c.design.lock.has(Defaults::WITHOUT_NOVA) {
+        if c.design.os_of(pool) == Os::Ubuntu2604 && c.design.lock.has(Defaults::WITHOUT_NOVA) {
             out.push_str("blacklist nova\nblacklist nova_core\nblacklist nova_drm\n");
         }
     }

@@ -2,6 +2,7 @@
 
 use super::HostFile;
 use crate::generate::Compilation;
+use crate::language::design::effects;
 use crate::language::design::{Pool, group_hosts};
 use crate::plan::topology::peer_traffic::PeerTraffic;
 use crate::support::base::escape::shell_word;
@@ -25,7 +26,7 @@ pub(super) fn script(c: &Compilation, pool: &Pool) -> Option<HostFile> {
         );
         text = text.replacen("set -eu\n", &exception, 1);
     }
-    Some(HostFile::boot("peers.sh", text))
+    Some(HostFile::boot(effects::ACS, "peers.sh", text))
 }
 
 /// Firmware without an ACS option re-enables ACS at every boot. Source: docs.nvidia.com, NCCL,

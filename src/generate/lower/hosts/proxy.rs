@@ -4,10 +4,12 @@ use super::HostFile;
 use crate::generate::Compilation;
 use crate::generate::lower::proxy::variables;
 use crate::language::design::Family;
+use crate::language::design::Os;
+use crate::language::design::effects;
 
 /// Builds the proxy files. `units` are the systemd units that start containerd. OpenShift and Talos
 /// configure the proxy separately.
-pub fn files(c: &Compilation, units: &[&str]) -> Vec<HostFile> {
+pub fn files(c: &Compilation, os: Os, units: &[&str]) -> Vec<HostFile> {
     let Some(proxy) = c.design.cluster.proxy.as_ref().filter(|_| !units.is_empty()) else {
         return Vec::new();
     };
@@ -18,7 +20,7 @@ pub fn files(c: &Compilation, units: &[&str]) -> Vec<HostFile> {
             .collect()
     };
     let file = |name: &str, path: &str, text: String| {
-        HostFile::at(name, path, format!("# {path}\n{text}"))
+        HostFile::at(effects::PROXY, name, path, format!("# {path}\n{text}"))
     };
     let drop_in = |unit| {
         let path = format!("/etc/systemd/system/{unit}.service.d/91-aic-proxy.conf");
@@ -27,7 +29,7 @@ pub fn files(c: &Compilation, units: &[&str]) -> Vec<HostFile> {
     let mut out: Vec<HostFile> = units.iter().map(drop_in).collect();
     // kubeadm, dnf and the k3s and RKE2 installers read the proxy from the environment.
     out.push(file("proxy.profile", "/etc/profile.d/90-aic-proxy.sh", lines("export ")));
-    if c.design.cluster.os.family() == Family::Ubuntu {
+    if os.family() == Family::Ubuntu {
         let text = ["http", "https"]
             .map(|scheme| format!("Acquire::{scheme}::Proxy \"{}\";\n", proxy.url));
         out.push(file("apt-proxy.conf", "/etc/apt/apt.conf.d/90aic-proxy", text.concat()));

@@ -24,6 +24,16 @@ pub fn prerequisites(c: &Compilation, software: &str) -> String {
         and time synchronization. \
         {source} {software}.\n",
     );
+    for pool in c.design.pools.iter().filter(|pool| c.design.os_of(pool) != os) {
+        let release = c.design.os_of(pool);
+        let network = match release.family() {
+            Family::Rhel => "NetworkManager",
+            _ => "netplan and systemd-resolved",
+        };
+        let name = &pool.name;
+        let _ =
+            writeln!(out, "\nThe hosts of pool `{name}` run `{release}` instead, with {network}.");
+    }
     out.extend(super::nics::note(c));
     for pool in c.design.pools.iter().filter(|pool| !pool.hosts.is_empty()) {
         for software in pool_prerequisites(c, pool) {
@@ -74,6 +84,9 @@ fn pool_prerequisites(c: &Compilation, pool: &Pool) -> Vec<String> {
     match (c.design.gpu_vendor(pool), &pool.gpu) {
         (GpuVendor::Nvidia, Some(gpu)) if cluster.host_gpu_driver && !pool.passes_gpus() => {
             out.push(format!("NVIDIA driver {}", gpu.driver));
+            if c.design.keeps_toolkit() {
+                out.push("the NVIDIA Container Toolkit".into());
+            }
             if pool.rdma.is_some() {
                 out.push(
                     "the driver's open kernel modules or `nvidia-peermem`, for GPUDirect RDMA"

@@ -3,6 +3,8 @@
 use sha2::{Digest as _, Sha256};
 
 use super::HostFile;
+use crate::language::design::Os;
+use crate::language::design::effects;
 use crate::language::design::registries::Redirect;
 use crate::language::design::{Cluster, Family};
 
@@ -49,7 +51,7 @@ fn mirror_file(redirect: &Redirect) -> HostFile {
         redirect.endpoint(),
         if redirect.path.is_empty() { "" } else { "  override_path = true\n" }
     );
-    HostFile::at(&name, &path, text)
+    HostFile::at(effects::REGISTRIES, &name, &path, text)
 }
 
 /// A header in hosts.toml would not work with a token server. Source: containerd, issue 7385.
@@ -61,13 +63,14 @@ fn login_file(cluster: &Cluster) -> Option<HostFile> {
             username = \"{username}\"\n  password = \"{password}\"\n"
         );
     }
-    (!cluster.registry_logins.is_empty()).then(|| HostFile::at("logins.toml", LOGINS, text))
+    (!cluster.registry_logins.is_empty())
+        .then(|| HostFile::at(effects::REGISTRIES, "logins.toml", LOGINS, text))
 }
 
 /// `units` are the systemd units that start containerd.
-pub(super) fn ca_files(cluster: &Cluster, units: &[&str]) -> Vec<HostFile> {
+pub(super) fn ca_files(cluster: &Cluster, os: Os, units: &[&str]) -> Vec<HostFile> {
     let Some(certificates) = &cluster.ca_certificates else { return Vec::new() };
-    let path = match cluster.os.family() {
+    let path = match os.family() {
         Family::Ubuntu => "/usr/local/share/ca-certificates/90-aic.crt",
         Family::Rhel => "/etc/pki/ca-trust/source/anchors/90-aic.crt",
         Family::Flatcar => "/etc/ssl/certs/90-aic.pem",
@@ -76,14 +79,14 @@ pub(super) fn ca_files(cluster: &Cluster, units: &[&str]) -> Vec<HostFile> {
 
     let digest =
         String::from_iter(Sha256::digest(certificates).iter().map(|byte| format!("{byte:02x}")));
-    let mut files = vec![HostFile::at("ca.crt", path, certificates.clone())];
+    let mut files = vec![HostFile::at(effects::CA, "ca.crt", path, certificates.clone())];
     for unit in units {
         let path = format!("/etc/systemd/system/{unit}.service.d/93-aic-ca.conf");
         let text = format!(
             "# {path}: the runtime reads certificates only at its start, so a new CA restarts it.\n\
             [Service]\nEnvironment=AIC_CA_SHA256={digest}\n"
         );
-        files.push(HostFile::at(&format!("{unit}-ca.conf"), &path, text));
+        files.push(HostFile::at(effects::CA, &format!("{unit}-ca.conf"), &path, text));
     }
     files
 }

@@ -3,6 +3,7 @@
 use super::{HostFile, nic};
 use crate::generate::Compilation;
 use crate::language::design::devices::layouts::{Layout, Rail, layouts_of};
+use crate::language::design::effects;
 use crate::language::design::{Congestion, Pool};
 use crate::plan::nodes::resources::holds_firmware;
 use crate::support::base::escape::shell_word;
@@ -13,11 +14,14 @@ const HEAD: &str = "#!/bin/sh\n# RoCE as the switches run it (network/switches):
 
 /// Returns the script if one of the pool's fabrics configures congestion control.
 pub(super) fn script(c: &Compilation, pool: &Pool) -> Option<HostFile> {
-    if holds_firmware(&c.design, pool) {
-        return None; // The NIC Configuration Operator applies these settings.
+    // The NIC Configuration Operator applies these settings, or else the site must.
+    let mut all_ports = crate::language::design::devices::Ports::each(&c.design, pool);
+    if holds_firmware(&c.design, pool) || all_ports.any(|ports| ports.runs_no_pfc_script()) {
+        return None;
     }
     let commands = commands(c, pool);
-    (!commands.is_empty()).then(|| HostFile::boot("roce.sh", HEAD.to_owned() + &commands))
+    (!commands.is_empty())
+        .then(|| HostFile::boot(effects::ROCE, "roce.sh", HEAD.to_owned() + &commands))
 }
 
 /// If the server models of the pool differ, a host finds its own by the interfaces that it has. A

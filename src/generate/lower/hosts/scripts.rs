@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::HostFile;
 use crate::generate::Compilation;
 use crate::language::design::disks::Disks;
+use crate::language::design::effects;
 use crate::language::design::{
     Family, HostGroup, HostId, Manager, Pool, Provisioner, Raid, Storage,
 };
@@ -34,7 +35,8 @@ fn script(purpose: &str, settings: &str, functions: &[&str], commands: &str) -> 
 /// Scripts that disable conflicting services and delete stale kubelet state at boot.
 pub(super) fn services(c: &Compilation, pool: &Pool) -> Vec<HostFile> {
     let state = pool.memory_manager == Manager::Static;
-    let state = state.then(|| HostFile::boot("kubelet-state.sh", KUBELET_STATE));
+    let state =
+        state.then(|| HostFile::boot(effects::KUBELET_STATE, "kubelet-state.sh", KUBELET_STATE));
     disable_services_script(c, pool).into_iter().chain(state).collect()
 }
 
@@ -43,22 +45,22 @@ const KUBELET_STATE: &str = "#!/bin/sh\n# The kernel's memory differs by some Mi
     before the kubelet.\nrm -f /var/lib/kubelet/memory_manager_state\n";
 
 fn disable_services_script(c: &Compilation, pool: &Pool) -> Option<HostFile> {
-    let off = disable_commands(c, pool);
-    let text = script("Stops services that conflict with the cluster.", "", &[STOP_UNITS], &off);
-    (!off.is_empty()).then(|| HostFile::once("services.sh", text))
-}
-
-fn disable_commands(c: &Compilation, pool: &Pool) -> String {
-    let mut off = String::new();
-    if c.design.cluster.os.family() == Family::Rhel && c.design.cluster.replaces_kube_proxy() {
-        off += "# firewalld drops what eBPF has redirected: pods reach no service by TCP. The pod \
-            network has policies of its own.\nturn_off disable firewalld\n";
+    let (mut commands, mut effects) = (String::new(), Vec::new());
+    if c.design.os_of(pool).family() == Family::Rhel && c.design.cluster.replaces_kube_proxy() {
+        commands += "# firewalld drops what eBPF has redirected: pods reach no service by TCP. The \
+            pod network has policies of its own.\nturn_off disable firewalld\n";
+        effects.push(effects::FIREWALLD_OFF);
     }
     if pool.gpu.as_ref().is_some_and(|gpu| gpu.imex) {
-        off += "# The DRA driver starts the IMEX daemon of each domain itself: two on a host fight \
-            for one port.\nturn_off mask nvidia-imex.service\n";
+        commands += "# The DRA driver starts the IMEX daemon of each domain itself: two on a host \
+            fight for one port.\nturn_off mask nvidia-imex.service\n";
+        effects.push(effects::IMEX_OFF);
     }
-    off
+
+    let purpose = "Stops services that conflict with the cluster.";
+    let text = script(purpose, "", &[STOP_UNITS], &commands);
+    let file = HostFile::once(effects.first()?, "services.sh", text);
+    Some(HostFile { effects, ..file })
 }
 
 /// Scripts that prepare disks. Kernel device names are unknown, so the scripts find disks by bus
@@ -78,14 +80,14 @@ fn storage_script(c: &Compilation, pool: &Pool, storage: &Storage) -> Option<Hos
     let Some(local) = storage.local() else {
         let purpose = "Creates the names in /dev/disk/by-aic that the CephCluster selects.";
         let text = script(purpose, &settings(disks), &[FIND_DISKS, OSD_NAMES], "name_disks\n");
-        return Some(HostFile::once("osd-names.sh", text));
+        return Some(HostFile::once(effects::STORAGE_DISKS, "osd-names.sh", text));
     };
 
     let settings = settings(&storage.name);
     if local.provisioner == Provisioner::Topolvm {
         let purpose = "Creates the volume group for TopoLVM. It takes only empty disks.";
         let text = script(purpose, &settings, &[FIND_DISKS, VOLUME_GROUP], "create_volume_group\n");
-        return Some(HostFile::once(&file(c, "lvm", storage), text));
+        return Some(HostFile::once(effects::STORAGE_DISKS, &file(c, "lvm", storage), text));
     }
 
     let purpose = "Formats the disks and mounts them in /mnt/aic. It takes only empty disks.";
@@ -94,7 +96,7 @@ fn storage_script(c: &Compilation, pool: &Pool, storage: &Storage) -> Option<Hos
         Raid::Raid0 => "mount_striped_disks\n",
     };
     let text = script(purpose, &settings, &[FIND_DISKS, VOLUME_GROUP, MOUNTS], command);
-    Some(HostFile::once(&file(c, "disks", storage), text))
+    Some(HostFile::once(effects::STORAGE_DISKS, &file(c, "disks", storage), text))
 }
 
 /// Sets the variables that describe the disks of the host that runs the script.

@@ -46,6 +46,9 @@ pub fn page(
         Gitops::Argocd => argocd(c, releases),
         Gitops::Flux => flux(c, releases),
     };
+    if !artifacts.files.contains_key("kubernetes/nodes/apply.sh") {
+        out = out.replace(NODES, "").replace("../kubernetes/nodes/apply.sh\n", "");
+    }
     out + &notes(c)
 }
 

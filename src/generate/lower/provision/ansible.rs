@@ -28,6 +28,7 @@ pub(super) fn lower(artifacts: &mut Artifacts) {
         "library/aic_boot.py" "library/aic_ownership.py" "library/aic_other_services.py"
         "lookup_plugins/aic_summary.py" "module_utils/aic_definitions.py"
         "module_utils/aic_matching.py" "module_utils/aic_netplan.py"
+        "module_utils/aic_firewall.py" "module_utils/aic_kept.py"
         "module_utils/aic_port_owners.py" "module_utils/aic_services.py"
     };
     files.into_iter().for_each(|(path, text)| artifacts.text(path, text));

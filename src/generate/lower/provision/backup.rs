@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Builder, SERVERS, Step};
+use crate::language::design::effects;
 use crate::language::design::{Family, StorageKind};
 use crate::support::base::escape::shell_word;
 
@@ -50,14 +51,14 @@ pub(super) fn add(builder: &mut Builder, save: &str, load: &str) {
         .map(|(name, value)| format!("export {name}={}\n", shell_word(value)));
     let text = format!("# The settings of aic-backup.\n{settings}{}", String::from_iter(proxy));
     builder.artifacts.text(SETTINGS, text);
-    builder.file(SETTINGS, "/etc/aic/backup.conf", SERVERS, "");
+    builder.file(&[effects::BACKUP], SETTINGS, "/etc/aic/backup.conf", SERVERS, "");
     builder.script("aic-backup", include_str!("scripts/aic-backup.sh"));
     if let Some(step) = programs(design.cluster.os.family(), !url.is_empty()) {
         builder.step(step);
     }
     let units =
         [include_str!("scripts/aic-backup.service"), include_str!("scripts/aic-backup.timer")];
-    builder.timer("backup", "Schedule the backups", units, SERVERS);
+    builder.timer(effects::BACKUP, "backup", "Schedule the backups", units, SERVERS);
 }
 
 /// Provides the script's programs. The playbook runs this step before replacing the script.
@@ -65,7 +66,7 @@ fn programs(family: Family, uses_s3: bool) -> Option<Step> {
     let name = "backup-packages";
     if family == Family::Flatcar {
         let find = "PATH=$PATH:/opt/bin command -v rclone";
-        let step = Step::new(name, "Check that rclone is in /opt/bin", find);
+        let step = Step::new(effects::BACKUP, name, "Check that rclone is in /opt/bin", find);
         return uses_s3.then(|| step.unless(find).on(SERVERS));
     }
 
@@ -73,5 +74,5 @@ fn programs(family: Family, uses_s3: bool) -> Option<Step> {
     if uses_s3 {
         packages.insert("rclone".into());
     }
-    Some(super::host::install(name, &packages).on(SERVERS))
+    Some(super::host::install(effects::BACKUP, name, &packages).on(SERVERS))
 }

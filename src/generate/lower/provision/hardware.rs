@@ -10,14 +10,29 @@ use crate::generate::Compilation;
 use crate::generate::lower::plan::rails::PlannedPort;
 use crate::language::design::devices::Ports;
 use crate::language::design::{
-    Component, DeviceKind, GpuVendor, HostId, Manager, NumaPolicy, Pool, PoolId,
+    Component, DeviceKind, GpuVendor, HostId, Manager, NumaPolicy, Pool, PoolId, PoolRole,
 };
+use crate::plan::nodes::resources::amount;
 use crate::plan::topology::host::cpus;
 
 #[derive(Debug, Serialize)]
 pub(super) struct Hardware {
     architecture: &'static str,
+    /// The operating system, if it is not the cluster's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    os: Option<&'static str>,
+    cores: i64,
     threads: i64,
+    /// The threads without which the design does not work. SMT is often only a guess of the library.
+    needed_threads: i64,
+    /// The virtual functions that the firmware of each rail must allow, because nothing writes it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    firmware_functions: Option<i64>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_functions: bool,
+    /// The file systems that the site has mounted.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    mounts: Vec<String>,
     /// The kubelet's `reservedSystemCPUs`, which must be whole cores.
     reserved_cpus: String,
     /// The bytes of memory that the capacity checks assume.
@@ -94,7 +109,15 @@ fn of_host(c: &Compilation, id: PoolId, host: HostId, artifacts: &Artifacts) -> 
     let has_roce = artifacts.files.contains_key(&format!("hosts/{}/roce.sh", pool.name));
     Hardware {
         architecture: system.architecture().as_str(),
+        os: pool.os.map(|os| os.as_str()),
+        cores: system.threads() / system.threads_per_core(),
         threads: system.threads(),
+        needed_threads: needed_threads(c, pool, host),
+        firmware_functions: Ports::each(&c.design, pool)
+            .find(|ports| !ports.may_write_firmware())
+            .and_then(|ports| ports.mode.functions()),
+        has_functions: pool.rdma.as_ref().is_some_and(|rdma| rdma.mode.functions().is_some()),
+        mounts: mounts(c, pool),
         reserved_cpus: if pool.cpu_manager == Manager::Static { reserved_cpus } else { "".into() },
         memory: system.usable_memory.map_or(0, |memory| memory.whole()),
         numa_nodes: system.numa_nodes(),
@@ -118,6 +141,42 @@ fn of_host(c: &Compilation, id: PoolId, host: HostId, artifacts: &Artifacts) -> 
             .map_or_else(Vec::new, |ports| PlannedPort::all(&c.design, ports)),
         programs: if has_roce { &["mlnx_qos", "cma_roce_tos"] } else { &[] },
     }
+}
+
+fn needed_threads(c: &Compilation, pool: &Pool, host: HostId) -> i64 {
+    let system = &c.design.hosts[host].system;
+    if pool.cpu_manager == Manager::Static {
+        return system.threads();
+    }
+
+    // The pods of the design must still fit, each alone and all as they are placed.
+    let (mut largest, mut placed) = (0, BTreeMap::<HostId, i128>::new());
+    for shape in c.nodes.pods.iter().flatten() {
+        let cpus = amount(&shape.requests, "cpu") + i128::from(shape.thousandths > 0);
+        if shape.candidates.contains(&host) {
+            largest = largest.max(cpus);
+        }
+        for node in &shape.placed {
+            *placed.entry(*node).or_default() += cpus;
+        }
+    }
+
+    let fullest = pool.hosts.iter().filter_map(|host| placed.get(host).copied()).max();
+    let requested = i64::try_from(largest.max(fullest.unwrap_or(0))).unwrap_or(i64::MAX);
+    requested.saturating_add(pool.reserved_cores * system.threads_per_core()).min(system.threads())
+}
+
+/// The mounted file systems that a pool's pods can use.
+fn mounts(c: &Compilation, pool: &Pool) -> Vec<String> {
+    if pool.role != PoolRole::Declared {
+        return Vec::new();
+    }
+    c.design
+        .storages
+        .iter()
+        .filter_map(|storage| storage.mount_point())
+        .map(str::to_owned)
+        .collect()
 }
 
 fn split_ports(system: &crate::language::design::System) -> BTreeMap<String, i64> {
@@ -148,7 +207,11 @@ fn gpu_driver(c: &Compilation, pool: &Pool, host: HostId) -> Option<GpuDriver> {
         from_host: cluster.host_gpu_driver || !has_operator,
         needs_fabric_manager: cluster.host_gpu_driver
             && c.design.hosts[host].system.needs_fabric_manager(),
-        has_image: cluster.os.image_suffix().is_none_or(|suffix| systems.contains(&suffix)),
+        has_image: c
+            .design
+            .os_of(pool)
+            .image_suffix()
+            .is_none_or(|suffix| systems.contains(&suffix)),
         systems,
     })
 }

@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use super::super::control_plane::{Files, etcd};
 use super::super::hosts::{self, HostFile, Target};
 use super::{ALL, Builder, Disruption, Phase, SERVERS, Step};
+use crate::generate::Compilation;
+use crate::language::design::effects::{self, Effect};
 use crate::language::design::{Addition, Capability, Design, Family, Os, Pool, Provisioner, Vip};
 use crate::support::base::escape::shell_word;
 
@@ -12,9 +14,10 @@ use crate::support::base::escape::shell_word;
 pub(super) const NETWORK: &str = "/etc/aic/network.yaml";
 
 /// The step that activates a changed file, by a part of the file's path.
-const ACTIVATIONS: [(&str, &str); 9] = [
+const ACTIVATIONS: [(&str, &str); 10] = [
     ("/90-aic.crt", "trust"),
     (hosts::registries::LOGINS, "runtime"),
+    ("/90-aic-nvidia.toml", "runtime"),
     ("/etc/sysctl.d/", "sysctl"),
     ("/etc/modprobe.d/", "initramfs"),
     ("/etc/modules-load.d/", "initramfs"),
@@ -37,25 +40,30 @@ pub(super) fn add(builder: &mut Builder) {
 fn add_files(builder: &mut Builder) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
     builder.script("aic-network", &network_script());
-    builder.pool_file("kernel-cmdline", "/etc/aic/kernel-cmdline", ALL, "kernel");
-    builder.pool_file("netplan.yaml", NETWORK, ALL, "network");
-    builder.pool_file("nmstate.yaml", NETWORK, ALL, "network");
-    builder.pool_file("logind.conf", hosts::LOGIND, ALL, "logind");
     for pool in builder.pools() {
-        for HostFile { name, target, .. } in hosts::files(builder.c, pool, builder.units) {
+        let (source, effects) =
+            (format!("hosts/{}/kernel-cmdline", pool.name), hosts::kernel_effects(builder.c, pool));
+        builder.file(&effects, &source, "/etc/aic/kernel-cmdline", ALL, "kernel");
+    }
+    builder.pool_file(effects::NETWORK, "netplan.yaml", NETWORK, ALL, "network");
+    builder.pool_file(effects::NETWORK, "nmstate.yaml", NETWORK, ALL, "network");
+    builder.pool_file(effects::SHUTDOWN_DELAY, "logind.conf", hosts::LOGIND, ALL, "logind");
+    for pool in builder.pools() {
+        for HostFile { name, target, effects, .. } in hosts::files(builder.c, pool, builder.units) {
             let script = name.trim_end_matches(".sh");
             let program = format!("/opt/aic/bin/{script}");
-            let service = |unit: &str| {
-                Step::new(script, format!("Start {unit}"), format!("aic-host service {unit}"))
+            let step = |title: String, run: String| Step {
+                effects: effects.clone(),
+                ..Step::new(effects[0], script, title, run)
             };
+            let service =
+                |unit: &str| step(format!("Start {unit}"), format!("aic-host service {unit}"));
             let (path, step) = match target {
                 Target::At(path) if name == "cni-dhcp.service" => (path, Some(service(&name))),
                 Target::At(path) => (path, None),
                 // The step that installs packages covers this script.
                 Target::Once if name == "packages.sh" => continue,
-                Target::Once => {
-                    (program.clone(), Some(Step::new(script, format!("Run {name}"), program)))
-                }
+                Target::Once => (program.clone(), Some(step(format!("Run {name}"), program))),
                 Target::Boot => {
                     let mut step = service(&format!("aic-boot@{script}.service"));
                     // This script has no settings, so a new version can wait for the next boot.
@@ -67,13 +75,19 @@ fn add_files(builder: &mut Builder) -> Vec<Step> {
             };
             let by_path = ACTIVATIONS.iter().find(|(part, _)| path.contains(part));
             let activation = step.as_ref().map_or(by_path.map_or("", |row| row.1), |_| script);
-            builder.file(&format!("hosts/{}/{name}", pool.name), &path, ALL, activation);
+            builder.file(&effects, &format!("hosts/{}/{name}", pool.name), &path, ALL, activation);
             steps.extend(step.map(|step| Step { pool: Some(pool.name.clone()), ..step }));
         }
     }
     if steps.iter().any(|step| step.run.contains("aic-boot@")) {
         builder.artifacts.text("hosts/aic-boot.service", include_str!("scripts/aic-boot.service"));
-        builder.file("hosts/aic-boot.service", "/etc/systemd/system/aic-boot@.service", ALL, "");
+        builder.file(
+            &[effects::PROGRAMS],
+            "hosts/aic-boot.service",
+            "/etc/systemd/system/aic-boot@.service",
+            ALL,
+            "",
+        );
     }
     steps
 }
@@ -85,69 +99,89 @@ fn network_script() -> String {
 }
 
 fn add_steps(builder: &mut Builder) {
-    let design = &builder.c.design;
-    let is_rhel = design.cluster.os.family() == Family::Rhel;
-    builder.step(Step::new("hostname", "Set the host name", "aic-host hostname").checked());
+    let c = builder.c;
+    let design = &c.design;
+    let checked = |effect, name: &str, title: &str, arguments: &str| {
+        let run = format!("aic-host {name} {arguments}");
+        Step::new(effect, name, title, run.trim_end()).checked()
+    };
+
+    builder.step(checked(effects::HOST_NAME, "hostname", "Set the host name", ""));
     if !design.cluster.distribution.has(Capability::OwnRuntime) {
-        builder.step(Step::new("swap", "Disable swap", "aic-host swap").checked());
+        builder.step(checked(effects::SWAP, "swap", "Disable swap", ""));
     }
     // Every plan has this step, because it must also run after `ca` is removed.
-    builder.step(Step::new("trust", "Update the trusted certificates", "aic-host trust"));
+    let title = "Update the trusted certificates";
+    builder.step(Step::new(effects::TRUST, "trust", title, "aic-host trust"));
 
-    let lists: Vec<_> = builder.pools().map(|pool| (&pool.name, packages(builder, pool))).collect();
-    builder.pool_step(|pool| {
-        Some(install("packages", &lists.iter().find(|(name, _)| **name == pool.name)?.1))
-    });
+    builder.pool_step(|pool| Some(install_packages(c, pool)));
     for (name, title) in
         BTreeSet::from_iter(design.storages.iter().filter_map(|s| s.driver().service))
     {
-        let step = Step::new(name, title, format!("aic-host service {name}"));
+        let run = format!("aic-host service {name}");
+        let step = Step::new(effects::STORAGE_SERVICE, name, title, run);
         builder.step(step.unless(format!("systemctl is-enabled --quiet {name}")));
     }
 
-    let rules = super::firewall::rules(design, &builder.c.topology).join(" ");
-    let mut checked = |name: &str, title: &str, arguments: &str| {
-        let run = format!("aic-host {name} {arguments}");
-        builder.step(Step::new(name, title, run.trim_end()).checked());
-    };
+    let rules = super::firewall::rules(design, &c.topology).join(" ");
+    let title = "Open the ports in ufw or firewalld";
+    builder.pool_step(|_| Some(checked(effects::FIREWALL_RULES, "firewall", title, &rules)));
 
-    checked("firewall", "Open the ports in ufw or firewalld", &rules);
-    checked("network-manager", "Keep NetworkManager away from the pod network", "");
+    let title = "Keep NetworkManager away from the pod network";
+    builder.step(checked(effects::NETWORK_MANAGER, "network-manager", title, ""));
     if design.storages.iter().any(|storage| storage.driver().excludes_multipath) {
-        checked("multipath", "Keep multipathd away from volumes", "");
+        let title = "Keep multipathd away from volumes";
+        builder.step(checked(effects::MULTIPATH, "multipath", title, ""));
     }
-    let directories = labeled_directories(design).join(" ");
-    if !directories.is_empty() {
-        checked(
-            "selinux-labels",
-            "Let containers write to the directories of volumes",
-            &directories,
-        );
-    }
+    builder.pool_step(|pool| {
+        let directories = labeled_directories(design, pool).join(" ");
+        let title = "Let containers write to the directories of volumes";
+        (!directories.is_empty())
+            .then(|| checked(effects::SELINUX_LABELS, "selinux-labels", title, &directories))
+    });
 
-    let (time, initramfs) = match is_rhel {
-        true => ("chronyd", "dracut --force"),
-        false => ("systemd-timesyncd", "update-initramfs -u"),
+    add_activations(builder);
+}
+
+/// Adds the steps that a changed file needs, if the plan has such a file.
+fn add_activations(builder: &mut Builder) {
+    let design = &builder.c.design;
+    let steps = |pool: &Pool| {
+        let (time, initramfs) = match design.os_of(pool).family() {
+            Family::Rhel => ("aic-host service chronyd", "dracut --force"),
+            _ => ("aic-host service systemd-timesyncd", "update-initramfs -u"),
+        };
+        let sysctl = "systemctl restart systemd-sysctl";
+        let logind = "systemctl kill --signal=HUP systemd-logind";
+        let kernel = "aic-host kernel-args";
+        let network = "aic-host network";
+        [
+            Step::new(effects::SYSCTLS, "sysctl", "Apply kernel parameters", sysctl),
+            Step::new(effects::TIME, "time", "Restart time synchronization", time),
+            Step::new(effects::SHUTDOWN_DELAY, "logind", "Reload logind", logind),
+            Step::new(effects::MODULES, "initramfs", "Rebuild the initramfs", initramfs)
+                .disrupts(Disruption::Reboot),
+            Step::new(effects::KERNEL_ARGUMENTS, "kernel", "Set the kernel arguments", kernel)
+                .disrupts(Disruption::Reboot),
+            Step::new(effects::NETWORK, "network", "Install the network configuration", network)
+                .disrupts(Disruption::Reboot),
+        ]
     };
-    let steps = [
-        Step::new("sysctl", "Apply kernel parameters", "systemctl restart systemd-sysctl"),
-        Step::new("time", "Restart time synchronization", format!("aic-host service {time}")),
-        Step::new("logind", "Reload logind", "systemctl kill --signal=HUP systemd-logind"),
-        Step::new("initramfs", "Rebuild the initramfs", initramfs).disrupts(Disruption::Reboot),
-        Step::new("kernel", "Set the kernel arguments", "aic-host kernel-args")
-            .disrupts(Disruption::Reboot),
-        Step::new("network", "Install the network configuration", "aic-host network")
-            .disrupts(Disruption::Reboot),
-    ];
-    steps.into_iter().for_each(|step| builder.activation(step));
+
+    let Some(first) = builder.pools().next() else { return };
+    for (index, step) in steps(first).iter().enumerate() {
+        if builder.plan.files.iter().any(|file| file.step == step.name) {
+            builder.pool_step(|pool| Some(steps(pool)[index].clone()));
+        }
+    }
 }
 
 /// The directories of local volumes that the SELinux policy of k3s or RKE2 does not cover. kubeadm
 /// hosts are permissive. Source: rancher/rke2-selinux, rke2.fc.
-fn labeled_directories(design: &Design) -> Vec<String> {
+fn labeled_directories(design: &Design, pool: &Pool) -> Vec<String> {
     let cluster = &design.cluster;
-    let is_enforcing =
-        cluster.os.family() == Family::Rhel && cluster.distribution.has(Capability::OwnRuntime);
+    let is_enforcing = design.os_of(pool).family() == Family::Rhel
+        && cluster.distribution.has(Capability::OwnRuntime);
     let local = design.storages.iter().filter(|own| {
         is_enforcing && own.is_of_one_host() && !cluster.distribution.packages_driver(own.word())
     });
@@ -156,14 +190,27 @@ fn labeled_directories(design: &Design) -> Vec<String> {
         .collect()
 }
 
-pub(super) fn install(name: &str, packages: &BTreeSet<String>) -> Step {
+fn install_packages(c: &Compilation, pool: &Pool) -> Step {
+    let mut names = packages(c, pool);
+    let mut more = Vec::from_iter((!pool.packages.is_empty()).then_some(effects::USER_PACKAGES));
+
+    // The package has `br_netfilter`. Source: k3s-io/k3s-ansible, the role `prereq`.
+    if c.design.os_of(pool) == Os::Rhel10 && !effects::KERNEL_PACKAGE.is_kept(&c.design, pool) {
+        names.insert("kernel-modules-extra".into());
+        more.push(effects::KERNEL_PACKAGE);
+    }
+    more.into_iter().fold(install(effects::PACKAGES, "packages", &names), Step::also)
+}
+
+pub(super) fn install(effect: &'static Effect, name: &str, packages: &BTreeSet<String>) -> Step {
     let words: Vec<_> = packages.iter().map(|package| shell_word(package)).collect();
-    Step::new(name, "Install packages", format!("aic-host packages {}", words.join(" "))).checked()
+    Step::new(effect, name, "Install packages", format!("aic-host packages {}", words.join(" ")))
+        .checked()
 }
 
 /// The packages that a pool's scripts and storage drivers need.
-fn packages(builder: &Builder, pool: &Pool) -> BTreeSet<String> {
-    let design = &builder.c.design;
+fn packages(c: &Compilation, pool: &Pool) -> BTreeSet<String> {
+    let design = &c.design;
     let has_local_disks = design.storages.iter().any(|storage| {
         storage.local().is_some() && pool.hosts.iter().any(|host| storage.hosts().contains(host))
     });
@@ -173,7 +220,7 @@ fn packages(builder: &Builder, pool: &Pool) -> BTreeSet<String> {
     let has_tests = design.adds(Addition::AcceptanceTests);
     let is_cabled = |is_infiniband: bool| {
         design.fabrics.with_ids().any(|(id, fabric)| {
-            let is_attached = |host: &_| !builder.c.topology.ports_of_host(id, *host).is_empty();
+            let is_attached = |host: &_| !c.topology.ports_of_host(id, *host).is_empty();
             fabric.is_infiniband() == is_infiniband
                 && !fabric.existing
                 && !fabric.management
@@ -188,9 +235,7 @@ fn packages(builder: &Builder, pool: &Pool) -> BTreeSet<String> {
             "curl diffutils iptables nmstate procps-ng tar",
         ),
         (!design.cluster.ntp.is_empty(), "systemd-timesyncd", "chrony"),
-        // The package has `br_netfilter`. Source: k3s-io/k3s-ansible, the role `prereq`.
-        (design.cluster.os == Os::Rhel10, "", "kernel-modules-extra"),
-        (!labeled_directories(design).is_empty(), "", "policycoreutils-python-utils"),
+        (!labeled_directories(design, pool).is_empty(), "", "policycoreutils-python-utils"),
         (has_local_disks, "lvm2 xfsprogs", "lvm2 xfsprogs"),
         (!design.storage_modules().is_empty(), "nvme-cli", "nvme-cli"),
         (design.storage_modules().contains(&"nvme_rdma"), "rdma-core", "rdma-core"),
@@ -199,7 +244,7 @@ fn packages(builder: &Builder, pool: &Pool) -> BTreeSet<String> {
         (has_tests && is_cabled(false), "lldpd", "lldpd"),
         (pool.rdma.is_some(), "pciutils rdma-core", "pciutils rdma-core"),
     ];
-    let is_rhel = design.cluster.os.family() == Family::Rhel;
+    let is_rhel = design.os_of(pool).family() == Family::Rhel;
     let needed = rows.into_iter().filter(|row| row.0).map(|(_, debian, rhel)| [debian, rhel]);
     // The hosts mount an existing directory of VAST themselves.
     let on_vast = design.volumes.iter().any(|own| {
@@ -222,9 +267,22 @@ pub(super) fn add_control_plane(builder: &mut Builder, mount: &str) {
     if builder.has("control-plane/keepalived.conf") {
         builder.vip_files(Vip::Keepalived, "/etc/keepalived/keepalived.conf", "keepalived");
         let script = "/etc/keepalived/check-apiserver.sh";
-        builder.file("control-plane/check-apiserver.sh", script, SERVERS, "keepalived");
-        builder.step(install("keepalived-package", &["keepalived".into()].into()).on(SERVERS));
-        let step = Step::new("keepalived", "Start keepalived", "aic-host service keepalived");
+        builder.file(
+            &[effects::VIP],
+            "control-plane/check-apiserver.sh",
+            script,
+            SERVERS,
+            "keepalived",
+        );
+        builder.step(
+            install(effects::VIP, "keepalived-package", &["keepalived".into()].into()).on(SERVERS),
+        );
+        let step = Step::new(
+            effects::VIP,
+            "keepalived",
+            "Start keepalived",
+            "aic-host service keepalived",
+        );
         builder.step(step.on(SERVERS));
     }
     let design = &builder.c.design;
@@ -233,10 +291,12 @@ pub(super) fn add_control_plane(builder: &mut Builder, mount: &str) {
     if !groups.is_empty() && builder.has(&source) && !etcd::is_external(&files) {
         // systemd would mount a known unit below the older mount of a k3s or RKE2 host.
         let directory = if mount.contains("rancher") { "/etc/aic" } else { "/etc/systemd/system" };
-        builder.file(&source, &format!("{directory}/{mount}"), SERVERS, "");
+        builder.file(&[effects::ETCD_DISK], &source, &format!("{directory}/{mount}"), SERVERS, "");
         for group in &groups {
             let run = format!("aic-host etcd-disk {mount} {}", group.facts.bytes);
-            let mut step = Step::new("etcd-disk", "Mount the etcd disk", run).checked().on(SERVERS);
+            let mut step = Step::new(effects::ETCD_DISK, "etcd-disk", "Mount the etcd disk", run)
+                .checked()
+                .on(SERVERS);
             if groups.len() > 1 {
                 step.hosts = group.hosts.iter().map(|id| design.hosts[*id].name.clone()).collect();
             }
@@ -272,6 +332,9 @@ pub(super) fn add_erasure(builder: &mut Builder) {
         let title = format!("Delete the data of storage `{name}`");
         let hosts =
             storage.hosts().iter().map(|id| builder.c.design.hosts[*id].name.clone()).collect();
-        builder.step(Step { hosts, ..Step::new("erase", title, run).during(Phase::Erase) });
+        builder.step(Step {
+            hosts,
+            ..Step::new(effects::ERASE, "erase", title, run).during(Phase::Erase)
+        });
     }
 }

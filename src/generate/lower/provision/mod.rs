@@ -8,10 +8,11 @@ mod backup;
 mod firewall;
 mod hardware;
 mod host;
+mod kept;
 mod readme;
 mod site;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +21,7 @@ pub(super) use site::Download;
 use super::Artifacts;
 use super::control_plane::address::VipFile;
 use crate::generate::Compilation;
+use crate::language::design::effects::{self, Effect};
 use crate::language::design::{Family, Pool, Vip};
 use crate::support::base::compact::IntoMap as _;
 
@@ -71,6 +73,26 @@ pub(crate) struct InstallPlan {
     /// The registries whose credentials the playbook fills in.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     logins: Vec<String>,
+    /// What the files, the steps and the operators change.
+    #[serde(skip_deserializing)]
+    effects: Vec<super::host_effects::Row>,
+    /// What the site manages itself, by pool.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub kept: BTreeMap<String, kept::KeptParts>,
+}
+
+impl InstallPlan {
+    /// The files of this plan that stay on the hosts, because a later plan keeps what they set.
+    pub(crate) fn files_left_by(&self, later: &Self) -> BTreeSet<String> {
+        let mut left = BTreeSet::new();
+        for file in &self.files {
+            let kept = file.pool.as_ref().and_then(|pool| later.kept.get(pool));
+            if kept.is_some_and(|kept| kept.steps.contains(&file.step)) {
+                left.insert(file.source.clone());
+            }
+        }
+        left
+    }
 }
 
 /// The function of a host during installation.
@@ -107,6 +129,8 @@ pub(crate) struct PlanFile {
     /// The name of the step that activates a changed file.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub step: String,
+    #[serde(skip_deserializing)]
+    pub effects: Vec<&'static Effect>,
 }
 
 impl PlanFile {
@@ -184,12 +208,24 @@ pub(crate) struct Step {
     /// Whether the step only reconfigures a node that has already joined.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub joined_only: bool,
+    #[serde(skip_deserializing)]
+    pub effects: Vec<&'static Effect>,
 }
 
 impl Step {
-    pub(super) fn new(name: &str, title: impl Into<String>, run: impl Into<String>) -> Self {
-        let (title, run) = (title.into(), run.into());
-        Self { name: name.into(), title, run, roles: ALL.into(), ..Default::default() }
+    pub(super) fn new(
+        effect: &'static Effect,
+        name: &str,
+        title: impl Into<String>,
+        run: impl Into<String>,
+    ) -> Self {
+        let (title, run, effects) = (title.into(), run.into(), vec![effect]);
+        Self { name: name.into(), title, run, effects, roles: ALL.into(), ..Default::default() }
+    }
+
+    pub(super) fn also(mut self, effect: &'static Effect) -> Self {
+        self.effects.push(effect);
+        self
     }
 
     /// Skips the step if its script reports with `--check` that there is nothing to do.
@@ -295,11 +331,18 @@ impl<'a> Builder<'a> {
     pub fn script(&mut self, name: &str, text: &str) {
         let source = format!("hosts/{name}.sh");
         self.artifacts.text(&source, text);
-        self.file(&source, &format!("/opt/aic/bin/{name}"), ALL, "");
+        self.file(&[effects::PROGRAMS], &source, &format!("/opt/aic/bin/{name}"), ALL, "");
     }
 
     /// Installs a file if the bundle has it. The mode follows from the destination.
-    pub fn file(&mut self, source: &str, path: &str, roles: &[Role], step: &str) {
+    pub fn file(
+        &mut self,
+        effects: &[&'static Effect],
+        source: &str,
+        path: &str,
+        roles: &[Role],
+        step: &str,
+    ) {
         let pool = source.strip_prefix("hosts/").and_then(|rest| Some(rest.split_once('/')?.0));
         let per_host = path == host::NETWORK;
         let mode = if source.ends_with(".sh") {
@@ -322,6 +365,7 @@ impl<'a> Builder<'a> {
                 hosts: Vec::new(),
                 per_host,
                 step: step.into(),
+                effects: effects.into(),
             });
         }
     }
@@ -329,7 +373,7 @@ impl<'a> Builder<'a> {
     /// Gives each control plane host the configuration of `program` for its own interface.
     pub fn vip_files(&mut self, program: Vip, path: &str, step: &str) {
         for file in VipFile::all(self.c, program) {
-            self.file(&file.path, path, SERVERS, step);
+            self.file(&[effects::VIP], &file.path, path, SERVERS, step);
             if let Some(added) = self.plan.files.iter_mut().find(|own| own.source == file.path) {
                 added.hosts = file.hosts;
             }
@@ -337,9 +381,16 @@ impl<'a> Builder<'a> {
     }
 
     /// Installs the file `name` of each pool.
-    pub fn pool_file(&mut self, name: &str, path: &str, roles: &[Role], step: &str) {
+    pub fn pool_file(
+        &mut self,
+        effect: &'static Effect,
+        name: &str,
+        path: &str,
+        roles: &[Role],
+        step: &str,
+    ) {
         for pool in self.pools() {
-            self.file(&format!("hosts/{}/{name}", pool.name), path, roles, step);
+            self.file(&[effect], &format!("hosts/{}/{name}", pool.name), path, roles, step);
         }
     }
 
@@ -354,9 +405,17 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Adds each pool's variant of a step, or one step if all variants are equal.
-    fn pool_step(&mut self, variant: impl Fn(&Pool) -> Option<Step>) {
-        let variants: Vec<_> = self.pools().map(|pool| (pool, variant(pool))).collect();
+    /// Adds each pool's variant of a step, or one step if all variants are equal. A pool that keeps
+    /// what the step changes does not get it.
+    pub fn pool_step(&mut self, variant: impl Fn(&Pool) -> Option<Step>) {
+        let mut variants = Vec::new();
+        for pool in self.pools() {
+            let is_allowed = |step: &Step| {
+                !step.effects.iter().any(|effect| effect.is_kept(&self.c.design, pool))
+            };
+            variants.push((pool, variant(pool).filter(is_allowed)));
+        }
+
         if variants.windows(2).all(|pair| pair[0].1 == pair[1].1) {
             self.plan.steps.extend(variants.into_iter().next().and_then(|(_, step)| step));
             return;
@@ -372,19 +431,34 @@ impl<'a> Builder<'a> {
     }
 
     /// Installs the units `aic-NAME.service` and `aic-NAME.timer` on the hosts with these roles.
-    pub fn timer(&mut self, name: &str, title: &str, [service, timer]: [&str; 2], roles: &[Role]) {
+    pub fn timer(
+        &mut self,
+        effect: &'static Effect,
+        name: &str,
+        title: &str,
+        [service, timer]: [&str; 2],
+        roles: &[Role],
+    ) {
         for (kind, text) in [("service", service), ("timer", timer)] {
             let source = format!("hosts/aic-{name}.{kind}");
             self.artifacts.text(&source, text);
-            self.file(&source, &format!("/etc/systemd/system/aic-{name}.{kind}"), roles, name);
+            self.file(
+                &[effect],
+                &source,
+                &format!("/etc/systemd/system/aic-{name}.{kind}"),
+                roles,
+                name,
+            );
         }
-        self.step(Step::new(name, title, format!("aic-host service aic-{name}.timer")).on(roles));
+        self.step(
+            Step::new(effect, name, title, format!("aic-host service aic-{name}.timer")).on(roles),
+        );
     }
 
     /// Installs a package on all hosts, unless their image is fixed.
     pub fn package(&mut self, name: &str) {
         if self.c.design.cluster.os.family() != crate::language::design::Family::Flatcar {
-            self.step(host::install(name, &[name.to_owned()].into()));
+            self.step(host::install(effects::PACKAGES, name, &[name.to_owned()].into()));
         }
     }
 
@@ -395,7 +469,13 @@ impl<'a> Builder<'a> {
         let service =
             include_str!("scripts/aic-certificates.service").replace("@COMMAND@", command);
         let units = [&service, include_str!("scripts/aic-certificates.timer")];
-        self.timer("certificates", "Schedule the renewal of certificates", units, roles);
+        self.timer(
+            effects::CERTIFICATE_TIMER,
+            "certificates",
+            "Schedule the renewal of certificates",
+            units,
+            roles,
+        );
     }
 
     /// Schedules the backups of the design. `command` runs a command of the distribution's script.
@@ -406,7 +486,12 @@ impl<'a> Builder<'a> {
     /// Drains the node before a change of the kubelet's resource managers in the file `path`.
     pub fn resource_managers(&mut self, path: &str) {
         let run = format!("aic-host managers {path}");
-        let step = Step::new("managers", "Record the kubelet's resource manager settings", run);
+        let step = Step::new(
+            effects::KUBERNETES,
+            "managers",
+            "Record the kubelet's resource manager settings",
+            run,
+        );
         self.step(step.checked().disrupts(Disruption::Drain));
     }
 
@@ -415,12 +500,46 @@ impl<'a> Builder<'a> {
         self.plan.site.downloads.push(download);
     }
 
+    /// Gives each pool the effects of the files and steps that reach one of its hosts.
+    fn declare_effects(&mut self) {
+        let design = &self.c.design;
+        for pool in self.pools() {
+            let names =
+                BTreeSet::from_iter(pool.hosts.iter().map(|host| &design.hosts[*host].name));
+            let has_server = self.plan.servers.iter().any(|server| names.contains(server));
+            let reaches = |roles: &[Role], only_pool: &Option<String>, hosts: &[String]| {
+                (has_server || roles.contains(&Role::Worker))
+                    && only_pool.as_ref().is_none_or(|name| *name == pool.name)
+                    && (hosts.is_empty() || hosts.iter().any(|host| names.contains(host)))
+            };
+
+            for file in self.plan.files.iter().filter(|it| reaches(&it.roles, &it.pool, &it.hosts))
+            {
+                self.artifacts.declare(pool, &file.effects);
+            }
+            for step in self.plan.steps.iter().filter(|it| reaches(&it.roles, &it.pool, &it.hosts))
+            {
+                self.artifacts.declare(pool, &step.effects);
+            }
+
+            // The playbook does this itself, and Ignition does the rest.
+            let other = match self.plan.has_playbooks {
+                true => effects::LOGICAL_VOLUME,
+                false => effects::OPERATING_SYSTEM,
+            };
+            self.artifacts.declare(pool, &[other]);
+        }
+    }
+
     /// Writes the plan, the READMEs and the playbooks. `software` names what the steps download,
     /// and `runtime` is the data directory of containerd.
     pub fn finish(mut self, software: &str, runtime: &str) {
         host::add_erasure(&mut self);
         self.plan.site.describe(self.c, runtime, self.artifacts);
         self.plan.hardware = hardware::of_pools(self.c, self.artifacts);
+        self.plan.kept = kept::of_pools(self.c);
+        self.declare_effects();
+        self.plan.effects = super::host_effects::rows(self.c, self.artifacts);
         readme::lower(self.c, &self.plan, software, self.artifacts);
         if self.plan.has_playbooks {
             ansible::lower(self.artifacts);

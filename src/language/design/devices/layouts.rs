@@ -239,7 +239,7 @@ struct Selection<'a> {
 }
 
 fn selections(ports: Ports<'_>) -> Vec<Selection<'_>> {
-    let has_templates = ports.lacks_pfc_script();
+    let has_templates = ports.needs_pfc_operator();
     let selects_model = has_templates || ports.mode.functions().is_some();
 
     let mut all = Vec::new();

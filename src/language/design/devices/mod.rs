@@ -16,3 +16,5 @@ pub use agents::*;
 pub use gpus::*;
 pub use labels::*;
 pub use ports::*;
+
+pub(crate) use ports::sriov_writes_firmware;

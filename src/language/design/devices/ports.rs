@@ -2,6 +2,7 @@
 
 use super::identity::pci_address;
 use super::layouts::{Layout, Rail};
+use crate::language::design::Kept;
 use crate::language::design::{
     Component, Defaults, Design, Fabric, Family, Nic, Os, Pool, PoolRdma, Rdma, System,
 };
@@ -140,18 +141,29 @@ impl<'a> Ports<'a> {
     }
 
     /// Whether only the NIC Configuration Operator can set PFC, because the hosts run no scripts.
-    pub(super) fn lacks_pfc_script(self) -> bool {
+    pub(crate) fn runs_no_pfc_script(self) -> bool {
         matches!(self.design.cluster.os, Os::Talos | Os::Rhcos)
             && self.mode.by_network_operator()
             && self.is_lossless_ethernet()
             && self.rails().iter().any(|(_, nic)| nic.has_nvidia_tools())
     }
 
+    /// Whether the NIC Configuration Operator is to set PFC. It always writes the firmware too.
+    pub(super) fn needs_pfc_operator(self) -> bool {
+        self.runs_no_pfc_script() && self.may_write_firmware()
+    }
+
+    pub(crate) fn may_write_firmware(self) -> bool {
+        let is_allowed =
+            self.settings.write_firmware || !self.design.lock.has(Defaults::FIRMWARE_ON_REQUEST);
+        is_allowed && !self.design.keeps(self.pool, Kept::NicFirmware)
+    }
+
     /// If the NIC Configuration Operator serves one SR-IOV pool, the SR-IOV operator must not write
     /// any firmware, so the other SR-IOV pools need it too.
     pub fn needs_nic_operator(self) -> bool {
-        self.lacks_pfc_script()
-            || self.mode.functions().is_some() && sriov_leaves_firmware(self.design)
+        let has_functions = self.mode.functions().is_some() && self.may_write_firmware();
+        self.needs_pfc_operator() || has_functions && sriov_leaves_firmware(self.design)
     }
 
     /// Whether the NIC Configuration Operator writes the firmware of the rails.
@@ -198,6 +210,15 @@ impl<'a> Ports<'a> {
 /// Whether the SR-IOV operator leaves the firmware to the NIC Configuration Operator.
 pub fn sriov_leaves_firmware(design: &Design) -> bool {
     Ports::all(design).any(|ports| {
-        ports.mode.functions().is_some() && ports.lacks_pfc_script() && ports.has_selectable_cards()
+        ports.mode.functions().is_some()
+            && ports.needs_pfc_operator()
+            && ports.has_selectable_cards()
     })
+}
+
+/// Whether the SR-IOV operator gets its plugin that writes firmware. All nodes share that switch.
+pub(crate) fn sriov_writes_firmware(design: &Design) -> bool {
+    !sriov_leaves_firmware(design)
+        && Ports::all(design)
+            .any(|ports| ports.mode.functions().is_some() && ports.may_write_firmware())
 }

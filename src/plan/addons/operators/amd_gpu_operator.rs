@@ -34,7 +34,7 @@ pub const OPERATOR: Operator = Operator {
     },
     serves: &[Folder::Gpu],
     existing: Some((Existing::GpuOperator, "")),
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::amd_gpus)
 };
 
 fn values(c: &Context) -> Value {

@@ -22,7 +22,7 @@ pub const KEDA: Operator = Operator {
     wanted: |c| wanted(c, Autoscaler::Keda),
     values: keda,
     existing: Some((Existing::Autoscaler, "scaledobjects.keda.sh")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 /// The Prometheus Adapter release.
@@ -40,7 +40,7 @@ pub const ADAPTER: Operator = Operator {
     },
     existing: Some((Existing::Autoscaler, "")),
     owns_crds: false,
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 fn keda(c: &Context) -> Value {

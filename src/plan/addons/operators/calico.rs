@@ -15,7 +15,7 @@ pub const CRDS: Operator = Operator {
     wave: Wave::PodNetwork,
     wanted: |c| (OPERATOR.wanted)(c),
     existing: Some((Existing::Cni, "")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 /// The Tigera operator release.
@@ -26,7 +26,7 @@ pub const OPERATOR: Operator = Operator {
     values,
     reasons: |_| REASONS,
     existing: Some((Existing::Cni, "")),
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::pod_network)
 };
 
 /// Comments for the Helm values, by JSON pointer.

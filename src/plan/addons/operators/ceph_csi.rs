@@ -31,7 +31,7 @@ pub const OPERATOR: Operator = Operator {
     },
     serves: &[Folder::Storage],
     existing: Some((Existing::StorageDrivers, "")),
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::volumes)
 };
 
 fn values(c: &Context) -> Value {

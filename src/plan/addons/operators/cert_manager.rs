@@ -24,7 +24,7 @@ pub const OPERATOR: Operator = Operator {
     },
     catalogued: Some(Catalogued { package: &packages::CERT_MANAGER, operands: |_, _| Vec::new() }),
     existing: Some((Existing::CertManager, "certificates.cert-manager.io")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 fn wanted(c: &Context) -> Option<String> {

@@ -56,7 +56,7 @@ pub const OPERATOR: Operator = Operator {
     },
     existing: Some((Existing::Cni, "ciliumnetworkpolicies.cilium.io")),
     generated_secrets: &["cilium-ca", "hubble-server-certs"],
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::pod_network)
 };
 
 /// The agent's capabilities on hosts that forbid loading modules. Source: docs.siderolabs.com,

@@ -24,7 +24,7 @@ pub const OPERATOR: Operator = Operator {
     serves: &[Folder::Network],
     existing: Some((Existing::NetworkOperator, "")),
     owns_crds: false,
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::secondary_networks)
 };
 
 fn values(c: &Context) -> Value {

@@ -17,7 +17,7 @@ pub const OPERATOR: Operator = Operator {
     reasons: |_| &[("/tolerations", "The plugin must run on the tainted GPU nodes.")],
     existing: Some((Existing::NetworkOperator, "")),
     owns_crds: false,
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::agents)
 };
 
 fn values(c: &Context) -> Value {

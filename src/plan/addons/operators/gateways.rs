@@ -25,7 +25,7 @@ pub const API: Operator = Operator {
             .filter(|_| !is_packaged && others.all(|other| for_controller(c, other).is_none()))
     },
     existing: Some((Existing::GatewayApi, "httproutes.gateway.networking.k8s.io")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 /// Cilium 1.19 reads TLSRoute in a version that only this channel serves (cilium/cilium#44920).
@@ -47,7 +47,7 @@ pub const INFERENCE: Operator = Operator {
     chart: &versions::INFERENCE_EXTENSION,
     wanted: for_models,
     wave: Wave::PodNetwork,
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 /// The agentgateway CRDs.
@@ -55,7 +55,7 @@ pub const AGENTGATEWAY_CRDS: Operator = Operator {
     chart: &versions::AGENTGATEWAY_CRDS,
     wave: Wave::Certificates,
     wanted: for_agentgateway,
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 /// The agentgateway controller, which starts the pods of each gateway.
@@ -94,7 +94,7 @@ pub const METALLB: Operator = Operator {
     },
     existing: Some((Existing::LoadBalancer, "ipaddresspools.metallb.io")),
     generated_secrets: &["metallb-webhook-cert"],
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::announcements)
 };
 
 /// The component with which a distribution installs the Gateway API CRDs. Sources:

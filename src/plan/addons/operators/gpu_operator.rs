@@ -29,7 +29,7 @@ pub const OPERATOR: Operator = Operator {
     catalogued: Some(Catalogued { package: &packages::GPU_OPERATOR, operands: |_, _| Vec::new() }),
     serves: &[Folder::Runtime, Folder::Gpu],
     existing: Some((Existing::GpuOperator, "")),
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::nvidia_gpus)
 };
 
 fn values(_: &Context) -> Value {

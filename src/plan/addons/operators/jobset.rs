@@ -21,7 +21,7 @@ pub const OPERATOR: Operator = Operator {
     existing: Some((Existing::Jobset, "jobsets.jobset.x-k8s.io")),
     late_in_catalog: "JobSet",
     generated_secrets: &["jobset-webhook-server-cert"],
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 fn values(c: &Context) -> Value {

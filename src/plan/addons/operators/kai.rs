@@ -49,5 +49,5 @@ pub const OPERATOR: Operator = Operator {
     },
     serves: &[Folder::Scheduling],
     existing: Some((Existing::Scheduler, "queues.scheduling.run.ai")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };

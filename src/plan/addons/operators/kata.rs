@@ -33,7 +33,7 @@ pub const OPERATOR: Operator = Operator {
     },
     serves: &[Folder::Runtime],
     owns_crds: false,
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::sandbox)
 };
 
 fn pools<'a>(c: &'a Context) -> impl Iterator<Item = (PoolId, &'a Pool)> {

@@ -43,7 +43,7 @@ pub const OPERATOR: Operator = Operator {
     existing: Some((Existing::Scheduler, "clusterqueues.kueue.x-k8s.io")),
     late_in_catalog: "ClusterQueue",
     generated_secrets: &["kueue-webhook-server-cert"],
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 fn values(c: &Context) -> Value {

@@ -22,7 +22,7 @@ pub const OPERATOR: Operator = Operator {
     existing: Some((Existing::Lws, "leaderworkersets.leaderworkerset.x-k8s.io")),
     late_in_catalog: "LeaderWorkerSet",
     generated_secrets: &["lws-webhook-server-cert"],
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 fn values(c: &Context) -> Value {

@@ -23,6 +23,7 @@ mod network_operator;
 mod node_autoscaler;
 mod node_feature_discovery;
 mod nvidia_dra_driver;
+mod on_hosts;
 pub(super) mod prometheus;
 mod rook;
 mod snapshots;
@@ -38,10 +39,12 @@ use k8s_openapi::api::core::v1::Toleration;
 use serde_json::{Value, json};
 
 use crate::language::design::drivers::{DRIVERS, Driver, DriverNodes};
+use crate::language::design::effects::Effect;
 use crate::language::design::{
     Cluster, Component, Defaults, Distribution, Existing, Gateway, GpuVendor, Rdma, Scheduler,
     Storage,
 };
+use crate::language::design::{Design, Pool};
 use crate::plan::addons::Context;
 use crate::plan::nodes::PodShape;
 use crate::plan::objects::kinds::agent_tolerations;
@@ -64,6 +67,8 @@ pub enum Wave {
     Queues,
     User,
 }
+
+type Effects = fn(&Design, &Pool) -> Vec<&'static Effect>;
 
 /// Describes how to install an operator.
 pub struct Operator {
@@ -95,6 +100,8 @@ pub struct Operator {
     pub generated_secrets: &'static [&'static str],
     /// A kubectl command to run before the installation.
     pub before: Option<&'static str>,
+    /// Returns what the operator changes on the hosts of a pool.
+    pub effects: Effects,
     /// The storage driver that the operator installs. It replaces `wanted`, `values` and `reasons`.
     pub driver: Option<&'static Driver>,
 }
@@ -109,10 +116,7 @@ pub struct Catalogued {
 
 impl Operator {
     /// The chart in the version that the design's defaults select.
-    pub(crate) fn chart_for(
-        &self,
-        design: &crate::language::design::Design,
-    ) -> &'static crate::support::versions::Chart {
+    pub(crate) fn chart_for(&self, design: &Design) -> &'static crate::support::versions::Chart {
         use crate::support::versions::{OLDER_CILIUM, OLDER_PROMETHEUS};
 
         for (older, until) in [
@@ -126,7 +130,14 @@ impl Operator {
         self.chart
     }
 
-    const DEFAULT: Self = Self {
+    /// The other fields of an operator that changes hosts.
+    const fn changing(effects: Effects) -> Self {
+        Self { effects, ..Self::WITHOUT_EFFECTS }
+    }
+
+    /// The other fields of an operator that changes no host.
+    const WITHOUT_EFFECTS: Self = Self {
+        effects: |_, _| Vec::new(),
         chart: crate::support::versions::CHARTS[0],
         wave: Wave::Jobs,
         wanted: |_| None,
@@ -151,7 +162,7 @@ impl Operator {
             serves: &[Folder::Storage],
             existing: Some((Existing::StorageDrivers, driver.crd)),
             driver: Some(driver),
-            ..Self::DEFAULT
+            ..Self::changing(on_hosts::volumes)
         })
     }
 

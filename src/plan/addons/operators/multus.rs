@@ -15,7 +15,7 @@ pub const CRDS: Operator = Operator {
     wave: Wave::Certificates,
     wanted,
     existing: Some((Existing::NetworkOperator, "network-attachment-definitions.k8s.cni.cncf.io")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 /// The Multus release.

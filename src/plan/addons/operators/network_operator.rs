@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Catalogued, Existing, Operator, Wave, control_plane_toleration, for_rdma};
+use crate::language::design::devices::sriov_writes_firmware;
 use crate::language::design::devices::{Agent, CniDirectories, Ports};
 use crate::language::design::{Component, Defaults, Rdma};
 use crate::plan::addons::Context;
@@ -35,7 +36,7 @@ pub const OPERATOR: Operator = Operator {
         ("CIDRPool", "cidrpools.nv-ipam.nvidia.com"),
         ("NicConfigurationTemplate", "nicconfigurationtemplates.configuration.net.nvidia.com"),
     ],
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::rails)
 };
 
 /// The NIC Configuration Operator asks this operator to drain a node. The chart of the Network
@@ -57,7 +58,7 @@ pub const MAINTENANCE: Operator = Operator {
     }),
     serves: &[Folder::Network],
     existing: Some((Existing::NetworkOperator, "")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 fn values(c: &Context) -> Value {
@@ -97,6 +98,11 @@ fn sriov_values(c: &Context) -> Value {
     }
     if let Some(directories) = CniDirectories::of(c.design) {
         values["operator"]["cniBinPath"] = json!(directories.binaries);
+    }
+
+    if !sriov_writes_firmware(c.design) {
+        values["sriovOperatorConfig"]["disablePlugins"] = json!(["mellanox"]);
+        return values;
     }
 
     let resets = |ports: Ports| ports.mode.functions().is_some() && ports.needs_firmware_reset();

@@ -19,7 +19,7 @@ pub const OPERATOR: Operator = Operator {
         ]
     },
     owns_crds: false,
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 fn values(c: &Context) -> Value {

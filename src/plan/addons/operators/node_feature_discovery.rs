@@ -35,7 +35,7 @@ pub const OPERATOR: Operator = Operator {
     },
     catalogued: Some(Catalogued { package: &packages::NFD, operands }),
     existing: Some((Existing::NodeFeatureDiscovery, "")),
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::agents)
 };
 
 fn wanted(c: &Context) -> Option<String> {

@@ -36,7 +36,7 @@ pub const OPERATOR: Operator = Operator {
     // The plugin needs the GPU driver that the ClusterPolicy installs.
     after: Some(Folder::Gpu),
     existing: Some((Existing::GpuOperator, "")),
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::agents)
 };
 
 /// The pools that allocate GPUs or NVLink domains through DRA.

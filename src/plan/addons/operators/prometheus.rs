@@ -26,7 +26,7 @@ pub const OPERATOR: Operator = Operator {
     },
     existing: Some((Existing::Prometheus, "prometheusrules.monitoring.coreos.com")),
     generated_secrets: &["kube-prometheus-stack-grafana"],
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::node_exporter)
 };
 
 const MONITORS: (&str, &str) = (

@@ -25,7 +25,7 @@ pub const OPERATOR: Operator = Operator {
         ]
     },
     existing: Some((Existing::StorageDrivers, "")),
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::osds)
 };
 
 fn values(c: &Context) -> Value {

@@ -19,7 +19,7 @@ pub const CONTROLLER: Operator = Operator {
     wanted: |c| wanted(c).filter(|_| !c.design.cluster.distribution.brings_snapshots()),
     values: |c| json!({ "controller": { "replicaCount": replicas(c) } }),
     existing: Some((Existing::StorageDrivers, "")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 /// SnapScheduler, which takes scheduled snapshots and retains a fixed number.
@@ -29,5 +29,5 @@ pub const SCHEDULER: Operator = Operator {
     wanted,
     serves: &[Folder::Storage],
     existing: Some((Existing::StorageDrivers, "")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };

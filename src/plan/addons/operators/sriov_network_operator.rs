@@ -3,7 +3,7 @@
 
 use super::{Catalogued, Existing, Operator, Wave, for_rdma};
 use crate::language::design::Component;
-use crate::language::design::devices::sriov_leaves_firmware;
+use crate::language::design::devices::{sriov_leaves_firmware, sriov_writes_firmware};
 use crate::plan::addons::Context;
 use crate::plan::objects::kinds::network_operator::{SriovOperatorConfig, SriovOperatorConfigSpec};
 use crate::plan::objects::kinds::string_map;
@@ -22,7 +22,7 @@ pub const OPERATOR: Operator = Operator {
     catalogued: Some(Catalogued { package: &packages::SRIOV, operands }),
     serves: &[Folder::Network],
     existing: Some((Existing::NetworkOperator, "sriovnetworks.sriovnetwork.openshift.io")),
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::virtual_functions)
 };
 
 /// The operator creates no virtual functions until the SriovOperatorConfig `default` exists.
@@ -42,7 +42,7 @@ fn operands(c: &Context, builder: &ObjectBuilder) -> Vec<Document> {
         enable_injector: true,
         enable_operator_webhook: true,
         log_level: 2,
-        disable_plugins: leaves_firmware.then(|| vec!["mellanox"]),
+        disable_plugins: (!sriov_writes_firmware(c.design)).then(|| vec!["mellanox"]),
         config_daemon_node_selector: (!selector.is_empty()).then_some(selector),
     };
     let config = builder.namespaced(

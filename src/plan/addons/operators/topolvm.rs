@@ -30,7 +30,7 @@ pub const OPERATOR: Operator = Operator {
     },
     catalogued: Some(Catalogued { package: &packages::LVMS, operands }),
     existing: Some((Existing::StorageDrivers, "")),
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::logical_volumes)
 };
 
 /// Whether TopoLVM provisions the volumes of `storage`.

@@ -14,14 +14,14 @@ pub const TRAINER: Operator = Operator {
     values: |c| json!({ "jobset": { "install": false }, "manager": { "replicas": replicas(c) } }),
     existing: Some((Existing::Kubeflow, "trainjobs.trainer.kubeflow.org")),
     generated_secrets: &["kubeflow-trainer-webhook-cert"],
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 pub const MPI: Operator = Operator {
     chart: &versions::MPI_OPERATOR,
     wanted: |c| for_jobs(c, &versions::MPI_OPERATOR),
     values: |_| Value::Null,
     existing: Some((Existing::Kubeflow, "mpijobs.kubeflow.org")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 pub const PYTORCH: Operator = Operator {
     chart: &versions::TRAINING_OPERATOR,
@@ -35,7 +35,7 @@ pub const RAY: Operator = Operator {
     wanted: |c| for_jobs(c, &versions::KUBERAY),
     values: ray_values,
     existing: Some((Existing::Ray, "rayjobs.ray.io")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 fn ray_values(c: &Context) -> Value {

@@ -34,7 +34,7 @@ pub const OPERATOR: Operator = Operator {
     },
     serves: &[Folder::Scheduling],
     existing: Some((Existing::Scheduler, "queues.scheduling.volcano.sh")),
-    ..Operator::DEFAULT
+    ..Operator::WITHOUT_EFFECTS
 };
 
 /// A tier's plugins choose victims together, so `capacity` must be in the first tier. The action

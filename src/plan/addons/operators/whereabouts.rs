@@ -34,5 +34,5 @@ pub const OPERATOR: Operator = Operator {
     },
     serves: &[Folder::Network],
     existing: Some((Existing::NetworkOperator, "")),
-    ..Operator::DEFAULT
+    ..Operator::changing(super::on_hosts::secondary_networks)
 };

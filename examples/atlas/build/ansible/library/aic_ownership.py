@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ansible.module_utils.aic_port_owners import Decision, Planner
 from ansible.module_utils.aic_services import other_services
-from ansible.module_utils.aic_state import read
+from ansible.module_utils.aic_state import Json, is_active, output, read
 from ansible.module_utils.basic import AnsibleModule
 
 CONTAINERD = Path("/etc/containerd/config.toml")
@@ -46,6 +46,30 @@ def replaced_settings(hostname: str, steps: list[str]) -> list[str]:
     return found
 
 
+def states(module: AnsibleModule) -> list[str]:
+    """The states of the host on which an effect of the plan can depend."""
+    has_firewalld = is_active(module, "firewalld")
+    found = {
+        "firewalld": has_firewalld,
+        "firewall": has_firewalld or "Status: active" in output(module, "ufw", "status"),
+        "selinux": output(module, "getenforce") == "Enforcing",
+        "swap": len(read(Path("/proc/swaps")).splitlines()) > 1,
+        "network_manager": is_active(module, "NetworkManager"),
+        "multipathd": is_active(module, "multipathd"),
+    }
+    return [name for name, is_so in found.items() if is_so]
+
+
+def unfinished_steps(module: AnsibleModule, steps: list[Json]) -> list[str]:
+    """Only a node has the scripts that tell whether a step has work to do."""
+    checked = [step for step in steps if "unless" in step]
+    return [
+        step["name"]
+        for step in checked
+        if module.run_command(["sh", "-c", step["unless"]], expand_user_and_vars=False)[0]
+    ]
+
+
 def main() -> None:
     module = AnsibleModule(
         {
@@ -54,7 +78,9 @@ def main() -> None:
             "hostname": {"type": "str", "required": True},
             "address": {"type": "str", "default": ""},
             "initial_address": {"type": "str", "default": ""},
-            "steps": {"type": "list", "elements": "str", "required": True},
+            "steps": {"type": "list", "elements": "dict", "required": True},
+            "joined": {"type": "bool", "default": False},
+            "kept_ports": {"type": "list", "elements": "str", "default": []},
             "runtime_script": {"type": "str", "default": ""},
             "take_over": {"type": "list", "elements": "str", "default": []},
         },
@@ -63,7 +89,7 @@ def main() -> None:
     params = module.params
     network = Planner(module).decide() if params["network"] else Decision()
 
-    replaced = replaced_settings(params["hostname"], params["steps"])
+    replaced = replaced_settings(params["hostname"], [step["name"] for step in params["steps"]])
     runtime: list[str] = []
     if replaces_containerd(module, params["runtime_script"]):
         (replaced if is_unused_default(module) else runtime).append(str(CONTAINERD))
@@ -73,6 +99,8 @@ def main() -> None:
         replaced=replaced,
         runtime=runtime,
         services=other_services(module),
+        states=states(module),
+        unfinished=unfinished_steps(module, params["steps"]) if params["joined"] else [],
         awaits_reboot=Path("/run/aic-reboot").exists(),
     )
 

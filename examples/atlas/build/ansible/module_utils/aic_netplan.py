@@ -23,6 +23,10 @@ OURS = Path("/etc/netplan/10-aic.yaml")
 ADDITIONS = Path("/etc/netplan/zz-aic.yaml")
 
 
+class Word(str):
+    """A value such as `off`. YAML reads it as false, but some of netplan's settings accept only the word."""
+
+
 def load(path: Path) -> Json:
     # Only netplan's hosts are sure to have this module.
     import yaml
@@ -33,8 +37,12 @@ def load(path: Path) -> Json:
         def construct_number(self, node: yaml.ScalarNode) -> int | str:
             return int(node.value) if re.fullmatch(r"0|-?[1-9][0-9]*", node.value) else str(node.value)
 
+        def construct_word(self, node: yaml.ScalarNode) -> bool | str:
+            return node.value == "true" if node.value in ("true", "false") else Word(node.value)
+
     for kind in ("int", "float", "timestamp"):
         Loader.add_constructor(f"tag:yaml.org,2002:{kind}", Loader.construct_number)
+    Loader.add_constructor("tag:yaml.org,2002:bool", Loader.construct_word)
 
     return (yaml.load(path.read_text(), Loader) or {}) if path.exists() else {}
 
@@ -42,8 +50,13 @@ def load(path: Path) -> Json:
 def save(path: Path, network: Json) -> None:
     import yaml
 
+    class Dumper(yaml.SafeDumper):
+        def represent_word(self, word: Word) -> yaml.ScalarNode:
+            return self.represent_scalar("tag:yaml.org,2002:bool", str(word))
+
+    Dumper.add_representer(Word, Dumper.represent_word)
     with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w") as file:
-        yaml.safe_dump({"network": network}, file)
+        yaml.dump({"network": network}, file, Dumper)
 
 
 def network_of(path: Path) -> Json:

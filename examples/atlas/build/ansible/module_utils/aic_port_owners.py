@@ -78,7 +78,7 @@ class Planner:
         self.initial_addresses = {self.params["initial_address"], *ssh_addresses(module)}
 
         routes = json.loads(output(module, "ip", "-json", "route", "show", "default") or "[]")
-        self.default_devices = {route.get("dev") for route in routes}
+        self.default_devices = {route["dev"] for route in routes if "dev" in route}
 
         document = self.params["network"]
         self.is_netplan = "network" in document
@@ -98,6 +98,12 @@ class Planner:
             has_planned_address=self.params["address"] in aic_network.addresses(list(self.links.values())),
         )
 
+        # People also edit an installer's file. Whoever gave the host its planned address has set it up.
+        static = {address.partition("/")[0] for own in self.host.owners.values() for address in own.addresses}
+        self.is_set_up = self.params["address"] in static
+        for own in self.host.owners.values():
+            own.is_installers &= not self.is_set_up
+
     def current_name(self, port: Definition) -> str:
         """The first 12 bytes of an InfiniBand address can change."""
         macs = aic_netplan.current_macs()
@@ -110,12 +116,14 @@ class Planner:
         return {port.name for port in ports} | {self.current_name(port) for port in ports}
 
     def decide(self) -> Decision:
-        taken = [group for group in groups(self.planned) if not self.leave_to_owner(group)]
+        self.keep_named_ports()
+        open_groups = [group for group in groups(self.planned) if not self.is_kept(group)]
+        taken = [group for group in open_groups if not self.leave_to_owner(group)]
         for group in taken:
             self.take(group)
 
         released = {own.key for group in taken for own in self.released(group)}
-        for group in groups(self.planned):
+        for group in open_groups:
             self.check_default_route(group, released)
 
         for own in (self.host.owners[key] for key in self.decision.kept):
@@ -124,6 +132,35 @@ class Planner:
                 members = port_names(own, self.host.owners)
                 self.decision.bonds[own.name] = sorted(name for name in members if self.master(name) == own.name)
         return self.decision
+
+    def is_kept(self, group: Definitions) -> bool:
+        return bool((self.names(group) | group.keys()) & set(self.params["kept_ports"]))
+
+    def keep_named_ports(self) -> None:
+        """The design's `keep` leaves these to the owner, who must have given them what the cluster needs."""
+        decision, owners, named = self.decision, self.host.owners, set(self.params["kept_ports"])
+        for group in filter(self.is_kept, groups(self.planned)):
+            decision.omitted += group
+            decision.owners.update({link.name: "owner" for link in group.values() if link.kind == "port"})
+            named |= self.names(group)
+            for link in group.values():
+                self.check_kept_addresses(link)
+
+        used = {lower.key for own in owners.values() if own.name in named for lower in stack(own, owners)}
+        decision.kept += [own.key for own in owners.values() if used & {lower.key for lower in stack(own, owners)}]
+
+    def check_kept_addresses(self, link: Definition) -> None:
+        """Only the node's address must be the planned one."""
+        present = [ipaddress.ip_address(address) for address in aic_network.addresses(list(self.links.values()))]
+        for planned in map(ipaddress.ip_interface, link.addresses):
+            is_of_node = str(planned.ip) == self.params["address"]
+            self.decision.keeps_node_address |= is_of_node
+
+            if planned.ip not in present and (is_of_node or not any(own in planned.network for own in present)):
+                wanted = planned.ip if is_of_node else f"an address in {planned.network}"
+                message = f"the design keeps {link.name}, but the host lacks {wanted}"
+                self.decision.conflicts.append(f"{message}; configure it, or correct the design")
+        self.decision.keeps_node_address |= link.has_dhcp
 
     def check_default_route(self, group: Definitions, released: set[str]) -> None:
         """A new default route would compete with the one that the owner has given another port."""
@@ -134,15 +171,23 @@ class Planner:
         here = [own for own in owners.values() if any(lower.name in names for lower in stack(own, owners))]
         planned = {to for link in group.values() for to in link.routes}
         new = DEFAULT_ROUTES & planned - {to for own in here for to in own.routes}
-        for own in owners.values():
-            if own in here or own.key in released or own.is_installers:
-                continue
+        if not new:
+            return
 
-            if new & own.routes.keys() or new and self.gets_default_route(own):
-                remedy = "Set `gateway = none` in the `network` declaration"
-                self.decision.conflicts.append(
-                    f"{own} has the default route, but the design adds another. {remedy}. {self.hand_over(group)}"
-                )
+        staying = [own for own in owners.values() if own not in here and own.key not in released]
+        rivals = [str(own) for own in staying if new & own.routes.keys() or self.gets_default_route(own)]
+
+        # Another program can have set up a device, such as a wireless one.
+        planned_names = {name for other in groups(self.planned) for name in self.names(other) | other.keys()}
+        known = planned_names | self.ours | {own.name for own in owners.values()}
+        if "0.0.0.0/0" in new:
+            rivals += [f"the device {name}" for name in sorted(self.default_devices - known)]
+
+        for rival in rivals:
+            remedy = "Set `gateway = none` in the `network` declaration"
+            self.decision.conflicts.append(
+                f"{rival} has the default route, but the design adds another. {remedy}. {self.hand_over(group)}"
+            )
 
     def gets_default_route(self, own: Definition) -> bool:
         """Only the running host shows whether a DHCP server names a router."""
@@ -265,12 +310,17 @@ class Planner:
         return False
 
     def lost_settings(self, own: Definition, group: Definitions) -> list[str]:
-        """The planned default route takes the place of the owner's, so it is not among them."""
+        """On a host that moves to its address, the planned default route takes the place of the owner's."""
         if own.is_installers:
             return []
 
-        planned = DEFAULT_ROUTES | {to for link in group.values() for to in link.routes}
-        found = [f"the route to {to}" for to in own.routes if to not in planned]
+        planned = {to: via for link in group.values() for to, via in link.routes.items()}
+        if self.is_set_up:
+            lost = [to for to, via in own.routes.items() if planned.get(to) != via]
+        else:
+            lost = [to for to in own.routes if to not in DEFAULT_ROUTES | planned.keys()]
+
+        found = [f"the route to {to}" for to in lost]
         if (own.settings or {}).get("routing-policy"):
             found.append("the routing rules")
         if own.mtu and own.mtu not in {link.mtu or ETHERNET_MTU for link in group.values()}:

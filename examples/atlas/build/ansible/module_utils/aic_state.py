@@ -229,7 +229,11 @@ def check_containerd(module: AnsibleModule) -> Iterator[Problem]:
     """containerd 1 cannot read the file with the registry logins, and would not start."""
     version = output(module, "containerd", "--version")
     if re.search(r" v?1\.\d+\.", version):
-        yield "programs", True, "registry logins need containerd 2; upgrade or remove the installed containerd"
+        yield (
+            "programs",
+            True,
+            "registry logins and a kept toolkit need containerd 2; upgrade or remove the installed containerd",
+        )
     if re.search(r" v?(1\.\d+|2\.[012])\.", version):
         return
 
@@ -238,4 +242,4 @@ def check_containerd(module: AnsibleModule) -> Iterator[Problem]:
     config = read(path)
     if re.search(r"(?m)^version\s*=\s*[12]\b", config) and re.search(r"(?m)^imports\s*=[^]]*conf\.d/\*", config):
         advice = "replace it with the output of `containerd config migrate`"
-        yield "programs", True, f"registry logins need version 3 or later of {path}; {advice}"
+        yield "programs", True, f"registry logins and a kept toolkit need version 3 or later of {path}; {advice}"

@@ -17,6 +17,8 @@ sriov-network-operator:
     # The nodes use the host's NIC driver, so there is no driver container to wait for.
     configDaemonNodeSelector:
       network.nvidia.com/operator.mofed.wait: "false"
+    disablePlugins:
+    - mellanox
 operator:
   tolerations:
   - key: node-role.kubernetes.io/control-plane

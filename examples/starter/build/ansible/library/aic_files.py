@@ -64,6 +64,7 @@ def main() -> None:
             "files": {"type": "list", "elements": "dict", "required": True},
             "network": {"type": "dict"},
             "logins": {"type": "str", "no_log": True},
+            "kept_steps": {"type": "list", "elements": "str", "default": []},
         },
         supports_check_mode=True,
     )
@@ -86,7 +87,10 @@ def main() -> None:
                 pending.add(planned[str(path)])
                 if settings(old or "") and str(path) not in installed:
                     foreign.append(str(path))
-    removed = sorted(set(installed) - set(planned))
+    # The site takes over the files of what it keeps.
+    removed = sorted(
+        path for path in set(installed) - set(planned) if installed[path] not in module.params["kept_steps"]
+    )
     # A host whose network is no longer managed keeps its configuration.
     pending |= {installed[name] for name in removed} - {"network"}
     pending -= {""}

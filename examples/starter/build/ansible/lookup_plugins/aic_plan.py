@@ -152,7 +152,7 @@ def without_owners_ports(document: Json, decision: Json) -> Json:
 def network_file(file: Json, document: Json, options: Json) -> Json:
     """Returns an empty entry if the owner's settings already are the planned ones."""
     decision, comment = options["owned"].get("network", {}), ""
-    if decision.get("omitted"):
+    if decision.get("omitted") or decision.get("kept"):
         document = without_owners_ports(document, decision)
         has_work = document.get("interfaces") or document.get("additions") or len(document.get("network", {})) > 1
         if not has_work and file["path"] not in options["facts"]["files"]:
@@ -195,6 +195,8 @@ def host_plan(plan: Json, host: str, options: Json) -> Json:
         ]
 
     result: Json = {"files": [], "network": {}, "planned_network": {}, "ports": []}
+    result["kept"] = {"parts": [], "ports": [], "steps": [], **plan.get("kept", {}).get(pool, {})}
+    result["effects"] = [effect for effect in plan["effects"] if pool in effect["pools"]]
     network: Json = {"names": [], "gateways": [], "dns": []}
     for file in select(plan["files"], file_role(plan, host, options)):
         if not file.get("per_host"):
@@ -218,14 +220,18 @@ def host_plan(plan: Json, host: str, options: Json) -> Json:
     moved = moved_directories(plan, contents)
     result["runtime_script"] = contents.get("/opt/aic/bin/aic-kubeadm", "")
     result["expected"] = {
-        **hardware,
         **{key: plan[key] for key in ("os", "release", "joined", "running_release")},
+        **hardware,
+        "kept": result["kept"],
+        "is_server": is_server,
+        "keeps_selinux_on_kubeadm": any(step["run"].endswith(" --keep-selinux") for step in steps),
         **site,
         **network,
         "hostname": host,
         "packages": [name for names in installs for name in names],
         "sysctls": contents.get("/etc/sysctl.d/90-aic.conf", ""),
         "has_logins": "logins" in plan,
+        "has_handler": any(step["name"] == "handler" for step in steps),
         "has_proxy": bool(plan["environment"]),
         "listens": [10250] + [6443, 10257, 10259] * is_server + [2379, 2380] * has_etcd,
         "empty_directories": (KUBEADM_STATE + ["/var/lib/etcd", "/etc/kubernetes/pki"] * has_etcd) * is_kubeadm,

@@ -20,6 +20,7 @@
     files: "{{ aic_host.files }}"
     network: "{{ aic_host.network if aic_manage_network | bool else omit }}"
     logins: "{{ aic_logins or omit }}"
+    kept_steps: "{{ aic_host.kept.steps }}"
   register: aic_changes
 
 - name: Find the steps to run

@@ -3,13 +3,14 @@
 
 use super::{AUDIT_POLICY, CONTROL_PLANE_JOIN_FILE};
 use crate::generate::Compilation;
-use crate::generate::lower::Artifacts;
 use crate::generate::lower::control_plane::{Files, etcd};
 use crate::generate::lower::provision::Role::{First, Server, Worker};
 use crate::generate::lower::provision::{
     ALL, Builder, Disruption, Download, JOINING, Phase, SERVERS, Step,
 };
-use crate::language::design::PoolRole;
+use crate::generate::lower::{Artifacts, hosts};
+use crate::language::design::effects;
+use crate::language::design::{Design, Family, Kept, Pool, PoolRole};
 use crate::support::versions;
 use crate::support::versions::{CONTAINERD, RUNC};
 
@@ -28,22 +29,38 @@ pub(super) fn plan(c: &Compilation, artifacts: &mut Artifacts) {
     plan.running_release = "aic-kubeadm running-release || kubelet --version".into();
     files(&mut builder);
     let run = format!("aic-kubeadm binaries {release} kubeadm kubelet kubectl");
-    builder.step(Step::new("binaries", "Install Kubernetes", run).checked());
-    let run = format!("aic-kubeadm services {CONTAINERD} {RUNC}");
-    builder.step(Step::new("services", "Set up containerd and the kubelet", run).checked());
+    builder.step(Step::new(effects::KUBERNETES, "binaries", "Install Kubernetes", run).checked());
+    builder.pool_step(|pool| Some(services(&c.design, pool)));
     builder.control_plane("var-lib-etcd.mount");
     reconfigure(&mut builder);
     builder.certificates("aic-kubeadm certificates 90", SERVERS);
     builder.backup(|command| format!("aic-kubeadm {command}"));
     join(&mut builder);
     upgrade(&mut builder, &release);
-    builder.step(Step::new("reset", "Run kubeadm reset", "aic-kubeadm reset").during(Phase::Reset));
+    builder.step(
+        Step::new(effects::RESET, "reset", "Run kubeadm reset", "aic-kubeadm reset")
+            .during(Phase::Reset),
+    );
     downloads(&release).into_iter().for_each(|download| builder.download(download));
     let software = format!(
         "kubeadm, kubelet and kubectl {release}, containerd {CONTAINERD} and runc {RUNC}, unless \
         they are preinstalled"
     );
     builder.finish(&software, "/var/lib/containerd");
+}
+
+fn services(design: &Design, pool: &Pool) -> Step {
+    // The guide asks this only of RHEL. Elsewhere, the owner has turned SELinux on.
+    let relaxes_selinux =
+        design.os_of(pool).family() == Family::Rhel && !design.keeps(pool, Kept::Selinux);
+    let option = if relaxes_selinux { "" } else { " --keep-selinux" };
+    let run = format!("aic-kubeadm services {CONTAINERD} {RUNC}{option}");
+    let step = Step::new(effects::KUBERNETES, "services", "Set up containerd and the kubelet", run);
+
+    if relaxes_selinux {
+        return step.also(effects::SELINUX_PERMISSIVE).checked();
+    }
+    step.checked()
 }
 
 /// The locations that aic-kubeadm.sh downloads from.
@@ -72,59 +89,87 @@ fn downloads(release: &str) -> [Download; 3] {
 
 fn files(builder: &mut Builder) {
     builder.script("aic-kubeadm", include_str!("../../provision/scripts/aic-kubeadm.sh"));
-    builder.pool_file("kubelet.yaml", KUBELET, ALL, "kubelet");
+    builder.pool_file(effects::KUBERNETES, "kubelet.yaml", KUBELET, ALL, "kubelet");
     let join = "/etc/kubernetes/aic/join.yaml";
     for pool in &builder.c.design.pools {
         let role = if pool.role == PoolRole::ControlPlane { Server } else { Worker };
-        builder.file(&format!("hosts/{}/kubeadm.yaml", pool.name), join, &[role], "");
+        builder.file(
+            &[effects::KUBERNETES],
+            &format!("hosts/{}/kubeadm.yaml", pool.name),
+            join,
+            &[role],
+            "",
+        );
     }
-    builder.pool_file(CONTROL_PLANE_JOIN_FILE, join, &[Server], "");
+    builder.pool_file(effects::KUBERNETES, CONTROL_PLANE_JOIN_FILE, join, &[Server], "");
     for (name, path, step) in [
         ("kubeadm.yaml", "/etc/kubernetes/aic/init.yaml", "control-plane"),
         ("audit-policy.yaml", AUDIT_POLICY, "control-plane"),
         ("encryption.yaml", "/etc/kubernetes/aic/encryption.template", "encryption"),
     ] {
-        builder.file(&format!("control-plane/{name}"), path, SERVERS, step);
+        builder.file(&[effects::KUBERNETES], &format!("control-plane/{name}"), path, SERVERS, step);
     }
     builder.vip_files(
         crate::language::design::Vip::KubeVip,
         "/etc/kubernetes/aic/kube-vip.yaml",
         "kube-vip",
     );
-    builder.file("control-plane/discovery.sh", "/etc/kubernetes/aic/discovery.sh", SERVERS, "");
+    builder.file(
+        &[effects::KUBERNETES],
+        "control-plane/discovery.sh",
+        "/etc/kubernetes/aic/discovery.sh",
+        SERVERS,
+        "",
+    );
 }
 
 /// The steps that apply changed files to a joined host.
 fn reconfigure(builder: &mut Builder) {
     let generate = "aic-kubeadm encryption-key";
-    let step = Step::new("encryption", "Generate the encryption key for Secrets", generate);
+    let step = Step::new(
+        effects::KUBERNETES,
+        "encryption",
+        "Generate the encryption key for Secrets",
+        generate,
+    );
     builder.activation(step.on(&[First]));
-    let step = Step::new("encryption", "Copy the encryption key for Secrets", "true");
+    let step =
+        Step::new(effects::KUBERNETES, "encryption", "Copy the encryption key for Secrets", "true");
     builder.activation(step.on(&[Server]).credentials("aic-kubeadm credentials key").if_joined());
     let restart = "systemctl daemon-reload && systemctl restart containerd";
-    builder.activation(Step::new("runtime", "Restart containerd", restart));
+    builder.activation(Step::new(effects::KUBERNETES, "runtime", "Restart containerd", restart));
     if !builder.c.design.cluster.registry_logins.is_empty() {
         let title = "Check that containerd reads the registry logins";
-        builder.step(Step::new("logins", title, "aic-kubeadm logins").checked());
+        builder
+            .step(Step::new(effects::REGISTRIES, "logins", title, "aic-kubeadm logins").checked());
     }
+    let c = builder.c;
+    builder.pool_step(|pool| {
+        hosts::nvidia_handler(c, pool)?;
+        let title = "Check that containerd has the handler `nvidia`";
+        Some(Step::new(effects::NVIDIA_HANDLER, "handler", title, "aic-kubeadm handler").checked())
+    });
 
     let upload = "kubeadm init phase upload-config kubeadm --config /etc/kubernetes/aic/init.yaml";
     // Each host uploads the configuration, because --limit can leave out the first host.
     let run = format!("{upload} && aic-kubeadm control-plane");
-    let step = Step::new("control-plane", "Restart the control plane", run);
+    let step = Step::new(effects::KUBERNETES, "control-plane", "Restart the control plane", run);
     builder.activation(step.on(SERVERS).if_joined().ready(format!("{KUBECTL} get --raw /readyz")));
-    let step = Step::new("kube-vip", "Update kube-vip", "aic-kubeadm kube-vip");
+    let step = Step::new(effects::VIP, "kube-vip", "Update kube-vip", "aic-kubeadm kube-vip");
     builder.activation(step.on(SERVERS).if_joined());
     builder.resource_managers(KUBELET);
-    builder.step(Step::new("kubelet", "Restart the kubelet", "aic-kubeadm kubelet").if_joined());
+    builder.step(
+        Step::new(effects::KUBERNETES, "kubelet", "Restart the kubelet", "aic-kubeadm kubelet")
+            .if_joined(),
+    );
 }
 
 fn join(builder: &mut Builder) {
     let step = |title: &str, run: String| {
-        Step::new("join", title, run).during(Phase::Join).unless(IS_JOINED)
+        Step::new(effects::KUBERNETES, "join", title, run).during(Phase::Join).unless(IS_JOINED)
     };
     let init = format!("aic-kubeadm init {}", builder.plan.endpoint);
-    builder.step(step("Run kubeadm init", init).on(&[First]));
+    builder.step(step("Run kubeadm init", init).also(effects::METRICS_PORTS).on(&[First]));
     for (role, name) in [(Server, "server"), (Worker, "worker")] {
         let join = step("Run kubeadm join", "aic-kubeadm join".into());
         builder.step(join.on(&[role]).credentials(format!("aic-kubeadm credentials {name}")));
@@ -134,7 +179,9 @@ fn join(builder: &mut Builder) {
 fn upgrade(builder: &mut Builder, release: &str) {
     let step = |title: &str, run: String| {
         let is_upgraded = format!("aic-kubeadm --check upgrade {release}");
-        Step::new("upgrade", title, run).during(Phase::Upgrade).unless(is_upgraded)
+        Step::new(effects::UPGRADE, "upgrade", title, run)
+            .during(Phase::Upgrade)
+            .unless(is_upgraded)
     };
     // The user backs up an external etcd cluster.
     if !Files::of(builder.c).is_some_and(|files| etcd::is_external(&files)) {

@@ -9,6 +9,7 @@ use crate::generate::lower::provision::Role::{First, Server, Worker};
 use crate::generate::lower::provision::{
     ALL, Builder, Disruption, Download, JOINING, Phase, Role, SERVERS, Step,
 };
+use crate::language::design::effects;
 
 /// The hosts that run the server and the agent.
 const KINDS: [(&[Role], &str); 2] = [(SERVERS, "server"), (&[Worker], "agent")];
@@ -28,14 +29,21 @@ impl Rancher {
         self.plan_files(&mut builder);
         for (roles, kind) in KINDS {
             let run = format!("aic-rancher install {name} {kind} {release} {}", self.script);
-            builder.step(Step::new("install", format!("Install {name}"), run).checked().on(roles));
+            builder.step(
+                Step::new(effects::KUBERNETES, "install", format!("Install {name}"), run)
+                    .also(effects::RANCHER_SCRIPT)
+                    .checked()
+                    .on(roles),
+            );
         }
         builder.control_plane(&format!("var-lib-rancher-{name}-server-db.mount"));
         builder.resource_managers(&self.kubelet_path());
         let is_ready = format!("{} get --raw /readyz", builder.plan.kubectl);
         for (roles, kind) in KINDS {
             let run = format!("aic-rancher restart {name} {kind}");
-            let step = Step::new("kubelet", format!("Restart {name}"), run).on(roles).if_joined();
+            let step = Step::new(effects::KUBERNETES, "kubelet", format!("Restart {name}"), run)
+                .on(roles)
+                .if_joined();
             builder.step(if kind == "server" { step.ready(&is_ready) } else { step });
         }
         builder.package("openssl");
@@ -45,7 +53,12 @@ impl Rancher {
         self.plan_upgrade(&mut builder, &is_ready);
         for (roles, kind) in KINDS {
             let run = format!("aic-rancher reset {name} {kind}");
-            let step = Step::new("reset", format!("Stop {name} and delete its state"), run);
+            let step = Step::new(
+                effects::RESET,
+                "reset",
+                format!("Stop {name} and delete its state"),
+                run,
+            );
             builder.step(step.during(Phase::Reset).on(roles));
         }
         let variable = "AIC_INSTALL_SCRIPT_URL";
@@ -61,15 +74,33 @@ impl Rancher {
 
     fn plan_files(&self, builder: &mut Builder) {
         builder.script("aic-rancher", include_str!("../../provision/scripts/aic-rancher.sh"));
-        builder.pool_file("kubelet.yaml", &self.kubelet_path(), ALL, "kubelet");
-        builder.pool_file("config.yaml", &self.etc("config.yaml.d/50-pool.yaml"), ALL, "kubelet");
+        builder.pool_file(
+            effects::KUBERNETES,
+            "kubelet.yaml",
+            &self.kubelet_path(),
+            ALL,
+            "kubelet",
+        );
+        builder.pool_file(
+            effects::KUBERNETES,
+            "config.yaml",
+            &self.etc("config.yaml.d/50-pool.yaml"),
+            ALL,
+            "kubelet",
+        );
         for ((roles, _), unit) in KINDS.into_iter().zip(self.units) {
             let path = format!("/etc/systemd/system/{unit}.service.d/92-aic-flannel.conf");
-            builder.pool_file("flannel.conf", &path, roles, "kubelet");
+            builder.pool_file(effects::KUBERNETES, "flannel.conf", &path, roles, "kubelet");
         }
 
         let mut file = |name: &str, path: String, roles: &[Role], step: &str| {
-            builder.file(&format!("control-plane/{name}"), &path, roles, step);
+            builder.file(
+                &[effects::KUBERNETES],
+                &format!("control-plane/{name}"),
+                &path,
+                roles,
+                step,
+            );
         };
         for name in ["config.yaml", "pod-security.yaml", "audit-policy.yaml"] {
             file(name, self.etc(name), SERVERS, "kubelet");
@@ -91,10 +122,17 @@ impl Rancher {
     fn plan_join(&self, builder: &mut Builder, is_ready: &str) {
         let (name, is_joined) = (self.name, builder.plan.joined.clone());
         let step = |title: &str, run: String| {
-            Step::new("join", title, run).during(Phase::Join).unless(&is_joined)
+            Step::new(effects::KUBERNETES, "join", title, run)
+                .during(Phase::Join)
+                .unless(&is_joined)
         };
         let init = format!("aic-rancher init {name} server {}", builder.plan.endpoint);
-        builder.step(step("Create the cluster", init).on(&[First]).ready(is_ready));
+        builder.step(
+            step("Create the cluster", init)
+                .also(effects::METRICS_PORTS)
+                .on(&[First])
+                .ready(is_ready),
+        );
         let join = |kind: &str| step("Join the cluster", format!("aic-rancher join {name} {kind}"));
         let token = format!("aic-host pack {}", self.etc("token"));
         builder.step(join("server").on(&[Server]).credentials(token).ready(is_ready));
@@ -107,7 +145,8 @@ impl Rancher {
         // The user backs up an external etcd cluster.
         if !Files::of(builder.c).is_some_and(|files| etcd::is_external(&files)) {
             let run = format!("{name} etcd-snapshot save --name aic-before-upgrade");
-            let step = Step::new("upgrade", "Save an etcd snapshot", run).during(Phase::Upgrade);
+            let step = Step::new(effects::UPGRADE, "upgrade", "Save an etcd snapshot", run)
+                .during(Phase::Upgrade);
             // An interrupted upgrade has its snapshot, and may have stopped the server.
             let has_begun = format!(
                 "test -e /var/lib/aic/upgrading-kubelet || \
@@ -117,8 +156,10 @@ impl Rancher {
         }
         for (roles, kind) in KINDS {
             let run = format!("aic-rancher upgrade {name} {kind} {release} {}", self.script);
-            let step = Step::new("upgrade", format!("Upgrade {name}"), run).during(Phase::Upgrade);
-            let step = step.checked().on(roles).disrupts(Disruption::Drain);
+            let step = Step::new(effects::UPGRADE, "upgrade", format!("Upgrade {name}"), run)
+                .during(Phase::Upgrade);
+            let step =
+                step.also(effects::RANCHER_SCRIPT).checked().on(roles).disrupts(Disruption::Drain);
             builder.step(if kind == "server" { step.ready(is_ready) } else { step });
         }
     }

@@ -50,8 +50,8 @@ fn driver_pools<'p, 'a>(pools: &'p [GpuPool<'a>]) -> impl Iterator<Item = &'p Gp
 
 /// Whether pools need different drivers, which one ClusterPolicy cannot express.
 fn drivers_differ(design: &Design, pools: &[GpuPool]) -> bool {
-    let mut drivers =
-        driver_pools(pools).map(|(_, pool, gpu)| (&gpu.driver, Modules::of(design, pool, gpu)));
+    let mut drivers = driver_pools(pools)
+        .map(|(_, pool, gpu)| (&gpu.driver, design.os_of(pool), Modules::of(design, pool, gpu)));
     let first = drivers.next();
     !design.cluster.host_gpu_driver && drivers.any(|driver| Some(driver) != first)
 }
@@ -87,7 +87,7 @@ fn driver_spec(input: &Input, (id, pool, gpu): &GpuPool) -> NVIDIADriverSpec {
         use_precompiled: false,
         kernel_module_config: modules.parameters(),
         rdma: modules.rdma(),
-        gdrcopy: if pool.rdma.is_some() && input.design().cluster.os.has_gdrcopy_image() {
+        gdrcopy: if pool.rdma.is_some() && input.design().os_of(pool).has_gdrcopy_image() {
             Operand::on(versions::GDRCOPY)
         } else {
             Operand::off()
@@ -212,7 +212,7 @@ impl<'a> Policy<'a> {
             validator: self.validator(),
             driver: self.driver(),
             gdrcopy: self.driver_sidecar(
-                self.uses_rdma() && self.cluster().os.has_gdrcopy_image(),
+                self.uses_rdma() && self.input.design().os_of(self.first).has_gdrcopy_image(),
                 versions::GDRCOPY,
             ),
             gds: self.driver_sidecar(self.uses_gds(), versions::GDS),
@@ -306,13 +306,13 @@ impl<'a> Policy<'a> {
         // nvidia-container-toolkit, and transformDevicePluginCtrForCDI in gpu-operator.
         let name = "ACCEPT_NVIDIA_VISIBLE_DEVICES_ENVVAR_WHEN_UNPRIVILEGED";
         let design = self.input.design();
-        if design.cluster.login.is_some()
-            || !design.queues.is_empty() && design.lock.has(Defaults::REQUESTED_GPUS)
-        {
+        if design.hides_unrequested_gpus() {
             env.push(Variable { name, value: "false" });
         }
         Operand {
-            enabled: Some(!self.cluster().distribution.brings_gpu_driver()),
+            enabled: Some(
+                !self.cluster().distribution.brings_gpu_driver() && !design.keeps_toolkit(),
+            ),
             env: (!env.is_empty()).then_some(env),
             ..Operand::always(versions::TOOLKIT)
         }

@@ -2,8 +2,8 @@
 //! per PVC or mounts the whole store as a static volume.
 
 use k8s_openapi::api::core::v1::{
-    CSIPersistentVolumeSource, ObjectReference, PersistentVolume, PersistentVolumeClaimSpec,
-    PersistentVolumeSpec,
+    CSIPersistentVolumeSource, HostPathVolumeSource, ObjectReference, PersistentVolume,
+    PersistentVolumeClaimSpec, PersistentVolumeSpec,
 };
 use k8s_openapi::api::storage::v1::StorageClass;
 
@@ -116,13 +116,14 @@ fn s3(
 
 /// The StorageClass for an external file system or object store.
 pub(super) fn class(input: &Input, storage: &Storage) -> Option<Document> {
-    let (class, pointer, reason) = match provisioning(input.design(), storage)? {
-        Provisioning::Dynamic { driver, parameters, options } => (
+    let (class, pointer, reason) = match provisioning(input.design(), storage) {
+        None if storage.mount_point().is_none() => return None,
+        Some(Provisioning::Dynamic { driver, parameters, options }) => (
             dynamic_class(driver, parameters, options),
             "/reclaimPolicy",
             "Keeps the data if the PVC or its namespace is deleted.",
         ),
-        Provisioning::Static { .. } => (
+        Some(Provisioning::Static { .. }) | None => (
             static_class(),
             "/provisioner",
             "Volumes are provisioned statically. volumes.yaml defines the PersistentVolumes.",
@@ -169,6 +170,13 @@ pub(super) fn volume(
     let spec = match (provisioning(input.design(), storage), volume.existing_directory()) {
         (_, Some(directory)) if let Some(host) = volume.host => {
             super::local::on_host(&input.design().hosts[host].name, format!("/{directory}"), spec)
+        }
+        (_, Some(directory)) if let Some(mount_point) = storage.mount_point() => {
+            // With this type, a pod does not start while the directory is missing.
+            let path = format!("{}/{directory}", mount_point.trim_end_matches('/'));
+            let path = path.trim_end_matches('/').into();
+            let source = HostPathVolumeSource { path, type_: Some("Directory".into()) };
+            PersistentVolumeSpec { host_path: Some(source), ..spec }
         }
         (Some(Provisioning::Static { source, mut options }), directory) => {
             let prefix = directory.filter(|own| !own.is_empty() && storage.file_server().is_none());

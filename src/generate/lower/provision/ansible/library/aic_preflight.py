@@ -10,7 +10,7 @@ import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
-from ansible.module_utils import aic_conflicts, aic_network, aic_nics, aic_ports, aic_state
+from ansible.module_utils import aic_conflicts, aic_kept, aic_network, aic_nics, aic_ports, aic_state
 from ansible.module_utils.aic_state import SYS, Json, Problem, read
 from ansible.module_utils.basic import AnsibleModule
 
@@ -64,10 +64,14 @@ def check_system(expected: Json) -> Iterator[Problem]:
 
 def check_cpus(expected: Json) -> Iterator[Problem]:
     online = cpu_set(read(SYS / "devices/system/cpu/online"))
+    siblings = {cpu: read(SYS / f"devices/system/cpu/cpu{cpu}/topology/thread_siblings_list") for cpu in online}
     if len(online) != expected["threads"]:
         message = f"the host has {len(online)} CPU threads, but the design has {expected['threads']}"
-        yield "cpus", len(online) < expected["threads"], f"{message}; set `cpu` in the host's system"
-    siblings = {cpu: read(SYS / f"devices/system/cpu/cpu{cpu}/topology/thread_siblings_list") for cpu in online}
+        # Fewer threads on the same cores only mean that SMT is off.
+        is_too_small = len(set(siblings.values())) < expected["cores"] and len(online) < expected["threads"]
+        is_error = is_too_small or len(online) < expected["needed_threads"]
+        yield "cpus", is_error, f"{message}; set `cpu` in the host's system"
+
     reserved = cpu_set(expected["reserved_cpus"])
     split = [cpu for cpu in sorted(reserved & online) if not cpu_set(siblings[cpu]) <= reserved]
     if split:
@@ -335,7 +339,8 @@ def main() -> None:
     problems += check_data_directory(expected, joined)
     if expected["gpu_driver"]:
         problems += aic_state.check_gpu_driver(module, expected["gpu_driver"], joined)
-    if expected.get("has_logins") and "+" not in expected["release"]:
+    problems += aic_kept.check(module, expected, links, joined)
+    if (expected.get("has_logins") or expected.get("has_handler")) and "+" not in expected["release"]:
         problems += aic_state.check_containerd(module)
     problems += check_node(module, links) if joined else check_new_host(module, links, facts)
     facts["extensions"], of_space = aic_state.check_space(module, expected["space"], joined)

@@ -12,6 +12,7 @@ Json = dict[str, Any]
 
 RUNTIME_DIRECTORIES = ("/etc/containerd/", "/etc/rancher/")
 MAX_NAMES = 8
+RISKS = {"weakens_security": "weakens security", "hard_to_undo": "is hard to undo"}
 
 
 @dataclass(frozen=True)
@@ -34,6 +35,40 @@ def reboot_line(host: Json) -> str:
     return "is drained and reboots" if host["aic_facts"]["joined"] else "reboots, together with the other new hosts"
 
 
+def due_effects(host: Json) -> list[Json]:
+    """The declared effects of the steps and files that this run has for a host."""
+    owned, preview, facts, plan = host["aic_owned"], host["aic_preview"], host["aic_facts"], host["aic_host"]
+    names = {name for file in plan["files"] if file["path"] in preview["paths"] for name in file.get("effects", [])}
+
+    for step in plan["steps"]["host"] + ([] if facts["joined"] else plan["steps"]["join"]):
+        if "unless" in step:
+            is_due = not facts["joined"] or step["name"] in owned["unfinished"]
+        else:
+            is_due = step["name"] in preview["pending"]
+        if is_due:
+            names.update(step["effects"])
+
+    if not facts["joined"]:
+        names.update(effect["name"] for effect in plan["effects"] if effect["by_operator"])
+    effects = [effect for effect in plan["effects"] if effect["name"] in names]
+    return [effect for effect in effects if effect["only_if"] in (None, *owned["states"])]
+
+
+def effect_lines(effects: list[Json]) -> list[str]:
+    """A risk gets a line of its own."""
+    lines = []
+    for effect in effects:
+        if not effect["risk"]:
+            continue
+        cause = f"asked for by `{effect['asked_by']}`" if effect["asked_by"] else "no field asks for it"
+        lines.append(f"{RISKS[effect['risk']]}: {effect['text']} ({cause})")
+
+    subjects = {subject for effect in effects if not effect["risk"] for subject in effect["changes"]} - {"reboot"}
+    if subjects:
+        lines.append(f'also changes: {", ".join(sorted(subjects))} (see "Changes to the hosts" in README.md)')
+    return lines
+
+
 def summarize(host: Json, plan: Json) -> Summary:
     owned, preview = host["aic_owned"], host["aic_preview"]
     network, changes_network = owned["network"], "network" in preview["pending"]
@@ -43,6 +78,13 @@ def summarize(host: Json, plan: Json) -> Summary:
     if runtime and "runtime" not in host["aic_take_over"]:
         message = f"the playbook would replace the container runtime's settings in {' and '.join(runtime)}"
         errors.append(f"{message}. To allow that, add `runtime` to `aic_take_over`")
+
+    effects = due_effects(host)
+    if any(effect["name"] == "firewalld-off" for effect in effects) and "firewall" not in host["aic_take_over"]:
+        errors.append(
+            "the playbook would disable firewalld, which drops the traffic of Cilium. To keep it, set "
+            "`pods { cni = calico }` before you create the cluster. To disable it, add `firewall` to `aic_take_over`"
+        )
 
     replaced = [*(network["replaced"] if changes_network else []), *preview["foreign"], *owned["runtime"]]
     lines = [f"replaces {what}" for what in replaced + owned["replaced"]]
@@ -57,7 +99,9 @@ def summarize(host: Json, plan: Json) -> Summary:
     rebooting = {step["name"] for step in plan["steps"] if step.get("disruption") == "reboot"}
     if owned["awaits_reboot"] or rebooting & set(preview["pending"]):
         lines.append(reboot_line(host))
-    return Summary(tuple(lines or ["replaces nothing of the host's own, and does not reboot"]), tuple(errors))
+
+    lines = lines or ["replaces nothing of the host's own, and does not reboot"]
+    return Summary(tuple(lines + effect_lines(effects)), tuple(errors))
 
 
 class LookupModule(LookupBase):

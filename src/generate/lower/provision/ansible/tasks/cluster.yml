@@ -101,11 +101,13 @@
           {{ '' if aic_installs | bool else '--changed ""' }}
           {{ '' if aic_is_whole | bool and not aic_plan.has_gitops else '--only nodes' }} -
         stdin: "{{ ansible_play_hosts | join(' ') }}"
+      # No node of a new cluster is Ready before the add-ons, which include the pod network.
+      when: aic_installs | bool or aic_installed.stdout != '' or aic_legacy.stat.exists
       changed_when: false
       register: aic_ready
 
     - name: Report the result
       ansible.builtin.debug:
-        msg: "{{ aic_ready.stdout_lines + ([] if aic_installs | bool or aic_installed.stdout == aic_digest else [aic_outdated]) }}"
+        msg: "{{ aic_ready.stdout_lines | default([]) + ([] if aic_installs | bool or aic_installed.stdout == aic_digest else [aic_outdated]) }}"
       vars:
         aic_outdated: The add-ons and manifests are not up to date. To install them, run site.yml on all hosts.

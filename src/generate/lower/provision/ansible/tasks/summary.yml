@@ -7,7 +7,9 @@
     hostname: "{{ inventory_hostname }}"
     address: "{{ aic_address | default('') }}"
     initial_address: "{{ aic_initial_address | default('') }}"
-    steps: "{{ aic_host.steps.host | map(attribute='name') | list }}"
+    steps: "{{ aic_host.steps.host }}"
+    joined: "{{ aic_facts.joined }}"
+    kept_ports: "{{ aic_host.kept.ports }}"
     runtime_script: "{{ aic_host.runtime_script }}"
     take_over: "{{ aic_take_over }}"
   environment: "{{ aic_variables }}"
@@ -18,6 +20,7 @@
     files: "{{ aic_host.files }}"
     network: "{{ aic_host.network if aic_manage_network | bool else omit }}"
     logins: "{{ aic_logins or omit }}"
+    kept_steps: "{{ aic_host.kept.steps }}"
   check_mode: true
   diff: false
   changed_when: false
