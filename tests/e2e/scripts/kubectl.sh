@@ -24,6 +24,11 @@ case $call in
   *'https://c:'*readyz*) ! is down-c ;;
   *'get --raw'*) echo ok ;;
 
+  # The context
+  *'config current-context') echo lab ;;
+  *'config view --minify --flatten --context=lab')
+    printf '%s\n' clusters: '- cluster:' '    server: https://a:6443' 'current-context: lab' users: '- name: admin' ;;
+
   # Leases and certificates
   *'get namespace kube-system'*) echo 0123abcd-0000 ;;
   *'get namespace aic-acceptance'*) ;;
@@ -36,7 +41,7 @@ case $call in
   *--force-conflicts*) name=${input#*name: } && echo "$input" >"/world/lease-${name%%[,\}]*}" ;;
   *'get nodes'*certificates-expire*) echo agent=1900000000 ;;
   *'config --kubeconfig'*) effect && echo "$3" >>"${2#*=}" ;;
-  *'config view'* | *'config current'* | *'create -o name'* | *'get '*'{.status.certificate}') echo value ;;
+  *'config view'* | *'create -o name'* | *'get '*'{.status.certificate}') echo value ;;
   *'config use-context join') put "$KUBECONFIG" ;;
 
   # Nodes

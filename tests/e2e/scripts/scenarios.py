@@ -381,7 +381,6 @@ ACCEPTANCE = [
 ROLLOUT = Scenario(
     "/usr/bin/yes | /bin/sh /tmp/rollout.sh --yes /bundle",
     f"cp /bundle/rollout.sh /tmp; {STAND_INS}",
-    optional={"current-context": "The script shows that the context is not known, and asks."},
 )
 
 
