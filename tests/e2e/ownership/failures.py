@@ -70,7 +70,7 @@ SCENARIOS = {
         ),
     ],
     "plan": [
-        Scenario("plan.sh", without=["deployment/web/web"], prints=r"create .*Deployment"),
+        Scenario("plan.sh", without=["deployment/web/web"], prints=r"create .*\n +Deployment web/web"),
         Scenario("plan.sh", without=["service/shop/api"], added=[THEIR_SERVICE], stops=True),
     ],
     "apply": [
