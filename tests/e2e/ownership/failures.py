@@ -5,8 +5,9 @@ No run may change a foreign object, and a run that exits with 0 must have reache
 
 import functools
 import re
+import zlib
 from collections import Counter
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 import histories
 import observer
@@ -58,17 +59,24 @@ class Scenario:
     keeps: list = field(default_factory=list)
     # A pattern that a successful run must print.
     prints: str = ""
+    # The index of this part, and the number of parts that share the calls.
+    share: tuple = (0, 1)
+
+    def includes(self, call):
+        index, count = self.share
+        return zlib.crc32(repr(call).encode()) % count == index
 
 
-# The longest part starts first.
+UNINSTALL = Scenario(
+    "uninstall.sh --yes",
+    without=[*OUR_WEB, "namespace/web"],
+    deletes=["deployment/shop/api", "namespace/kueue-system", *OUR_QUEUES, RECORD],
+    keeps=["namespace/shop"],
+)
+
+# The uninstallation has the most calls, so it starts first, and three parts share its calls.
 SCENARIOS = {
-    "uninstall": [
-        Scenario(
-            "uninstall.sh --yes",
-            deletes=["deployment/shop/api", "namespace/web", "namespace/kueue-system", *OUR_QUEUES, RECORD],
-            keeps=["namespace/shop"],
-        ),
-    ],
+    **{f"uninstall-{index}": [replace(UNINSTALL, share=(index, 3))] for index in range(3)},
     "plan": [
         Scenario("plan.sh", without=["deployment/web/web"], prints=r"create .*\n +Deployment web/web"),
         Scenario("plan.sh", without=["service/shop/api"], added=[THEIR_SERVICE], stops=True),
@@ -177,7 +185,7 @@ def inject_all(scenario, installed):
     check_reference(scenario, reference, expected)
 
     injected = stopped = faults = 0
-    for call in reference.calls:
+    for call in filter(scenario.includes, reference.calls):
         before = checkpoint.restore(after)
         run = Run(scenario, call)
         after = observer.settled()
