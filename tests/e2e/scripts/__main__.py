@@ -10,6 +10,7 @@ from pathlib import Path
 import backups
 import certificates
 import disks
+import effects
 import host_network
 import preflight
 import scenarios as s
@@ -111,6 +112,7 @@ TESTS = {
     **backups.TESTS,
     **certificates.TESTS,
     **disks.TESTS,
+    **effects.TESTS,
     **host_network.TESTS,
     **preflight.TESTS,
     **switch_loading.TESTS,
