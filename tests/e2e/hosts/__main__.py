@@ -7,6 +7,7 @@ import sys
 import chat
 import clusters
 import infiniband
+import kept
 import lab
 import operations
 import owners
@@ -18,7 +19,7 @@ import traffic
 from kit.runner import main
 
 TESTS = clusters.TESTS | states.TESTS | infiniband.TESTS | topology.TESTS | operations.TESTS | traffic.TESTS
-TESTS |= chat.TESTS | owners.TESTS | rollouts.TESTS
+TESTS |= chat.TESTS | owners.TESTS | kept.TESTS | rollouts.TESTS
 
 if __name__ == "__main__":
     if "AIC_SCRIPT" in os.environ:

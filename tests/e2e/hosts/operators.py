@@ -26,8 +26,10 @@ EXTENSIONS = ("gateway.networking.k8s.io", "snapshot.storage.k8s.io")
 GATEWAY_API = "/apis/gateway.networking.k8s.io/v1"
 GATEWAY_API_REPOSITORY = "https://github.com/kubernetes-sigs/gateway-api"
 # Real Helm installs an empty chart under the name of each release, after the CRDs of the bundle.
+# It also renders that chart in place of a remote one.
 HELM = """#!/bin/sh
 echo "$*" >>{run}/helm.log
+if [ "$1" = template ] && [ ! -d "$3" ]; then exec {helm} template "$2" {run}/chart; fi
 [ "$1 $2" = "upgrade --install" ] || exec {helm} "$@"
 name=$3
 while [ "$1" != --namespace ]; do shift; done

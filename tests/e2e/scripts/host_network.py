@@ -114,6 +114,16 @@ def shared_pattern():
     assert rest == [{"ethernets": {"eno2": DHCP}}], f"eno2 loses its configuration: {rest}"
 
 
+def owners_words():
+    """YAML reads `off` as false, which netplan rejects for this setting."""
+    start_host()
+    ports = f"{PORT}: {{dhcp4: yes}}, eno2: {{activation-mode: off, dhcp4: no}}"
+    put("/etc/netplan/50-installer.yaml", f"network: {{ethernets: {{{ports}}}}}")
+
+    host("aic-network install")
+    assert netplan_files()["50-installer.yaml"].endswith("eno2:\n      activation-mode: off\n      dhcp4: no\n")
+
+
 def accepts(source, port):
     with socket.create_server(("192.0.2.1", port)), inside("client"), socket.socket() as client:
         client.settimeout(1)
@@ -197,6 +207,7 @@ TESTS = {
     "stock-ports": release_ports,
     "stock-ports-driver": other_driver,
     "stock-ports-pattern": shared_pattern,
+    "stock-ports-words": owners_words,
     "stock-firewall": firewall,
     "stock-trust": trust,
     "stock-flannel": flannel,

@@ -7,14 +7,26 @@ import os
 import shutil
 import sys
 from pathlib import Path
-from types import SimpleNamespace
+from types import ModuleType, SimpleNamespace
 
-from kit.bundle import install_plan
+from kit.bundle import edit, install_plan
 from kit.runner import aic, sh
 
 GB, MIB = 10**9, 2**20
 EXTENT = 4 * MIB
 DRIVER = {"module": "nvidia", "version": "580", "from_host": False}
+SRIOV = """use std
+cluster lab { kubernetes = "1.36", host_gpu_driver = true }
+system box : server_2u { gpu[2] : l40s, nic rail : connectx_7 { interfaces = ["ibp24s0"] } }
+host head : server_1u
+host node[2] : box
+fabric lan : ethernet { attach = all, existing = true }
+fabric ib : infiniband { attach = node.rail, existing = true }
+network lan { cidr = 10.10.0.0/24, gateway = 10.10.0.1 }
+network rail { fabric = ib, rail = 0, cidr = 192.168.1.0/24 }
+control_plane { hosts = head }
+pool gpus { hosts = node, rdma : sriov { vfs = 8 } }
+"""
 
 
 def load_checks():
@@ -138,6 +150,73 @@ def containerd():
         assert bool(kinds(check(outputs))) == is_refused, version
 
 
+def load_module(design):
+    """Returns the preflight module of a design's bundle, and the hardware of its pool `gpus`."""
+    Path("cluster.aic").write_text(design)
+    aic("build")
+
+    sys.modules["ansible"] = SimpleNamespace()
+    sys.modules["ansible.module_utils"] = package = ModuleType("ansible.module_utils")
+    package.__path__ = ["build/ansible/module_utils"]
+    sys.modules["ansible.module_utils.basic"] = SimpleNamespace(AnsibleModule=None)
+    importlib.import_module("ansible.module_utils.aic_state").SYS = Path("sys")
+
+    sys.path.append("build/ansible/library")
+    return importlib.import_module("aic_preflight"), planned_hardware()
+
+
+def planned_hardware():
+    return install_plan()["hardware"]["gpus"]["box"]
+
+
+def rebuild(old, new):
+    edit(old, new)
+    aic("build")
+    return planned_hardware()
+
+
+def smt():
+    module, hardware = load_module(SRIOV)
+
+    def check(hardware, cores, threads_per_core=1):
+        put("sys/devices/system/cpu/online", f"0-{cores * threads_per_core - 1}")
+        for cpu in range(cores * threads_per_core):
+            siblings = ",".join(str(cpu % cores + thread * cores) for thread in range(threads_per_core))
+            put(f"sys/devices/system/cpu/cpu{cpu}/topology/thread_siblings_list", siblings)
+        return kinds(module.check_cpus(hardware))
+
+    assert check(hardware, 48, threads_per_core=2) == []
+    assert check(hardware, 48) == [("cpus", "warning")]
+    assert check(hardware, 24, threads_per_core=2) == [("cpus", "error")]
+
+    workload = 'workload big : service { image = "registry.example.com/big:1", pool = gpus, cpu = 8, memory = 1GiB }'
+    assert check(rebuild("pool gpus", f"{workload}\npool gpus"), 48) == [("cpus", "warning")]
+    assert check(rebuild("cpu = 8", "cpu = 60"), 48) == [("cpus", "error")]
+
+    edit("cpu = 60", "cpu = 8")
+    assert ("cpus", "error") in check(rebuild("hosts = node,", "hosts = node, cpu { manager = static },"), 48)
+
+
+def firmware():
+    module, hardware = load_module(SRIOV)
+    check = module.aic_kept.check_functions
+    assert kinds(check(hardware)) == [("firmware", "warning")]
+
+    device = Path("sys/bus/pci/devices/0000:18:00.0").resolve()
+    put(device / "vendor", "0x15b3")
+    put("sys/class/net/ibp24s0/mtu", "4092")
+    Path("sys/class/net/ibp24s0/device").symlink_to(device)
+    assert kinds(check(hardware)) == [("firmware", "error")]
+
+    put(device / "sriov_totalvfs", "4")
+    ((_, is_error, message),) = check(hardware)
+    assert is_error and "`mstconfig -d 0000:18:00.0 -y set SRIOV_EN=True NUM_OF_VFS=8`" in message, message
+    assert not kinds(check(rebuild("vfs = 8", "vfs = 8, write_firmware = true")))
+
+    put(device / "sriov_totalvfs", "16")
+    assert not kinds(check(hardware))
+
+
 TESTS = {
     "preflight-growth": growth,
     "preflight-small-group": small_group,
@@ -145,4 +224,6 @@ TESTS = {
     "preflight-fabric-manager": fabric_manager,
     "preflight-monitor": monitor,
     "preflight-containerd": containerd,
+    "preflight-smt": smt,
+    "preflight-firmware": firmware,
 }
