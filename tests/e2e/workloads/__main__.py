@@ -2,16 +2,15 @@
 
 import functools
 import shutil
-import socket
 import sys
 import time
 from pathlib import Path
 
 import alerts
-from pods import connect, output, pod_specs, start
+import launch
+from pods import connect, output, pod_specs, start, wait_for_port
 
 from kit.bundle import build, objects
-from kit.namespaces import inside, wait
 from kit.runner import main, sh
 
 TRAINED = "ranks 2, loss 0.000"
@@ -31,14 +30,6 @@ def training(form, edits=()):
     found = objects("build/kubernetes/workloads/hello")
     specs = pod_specs(found)
     return found[0]["spec"], [specs[0], specs[-1]]
-
-
-def wait_for_port(pod, port, process):
-    def is_open():
-        with inside(pod), socket.socket() as client:
-            return client.connect_ex(("127.0.0.1", port)) == 0
-
-    assert wait(lambda: is_open() or process.poll() is not None, 120) and is_open(), output(process)
 
 
 def test_torchrun(form):
@@ -171,6 +162,7 @@ tests["mpi-torchrun"] = lambda: test_mpi([], TRAINED)
 tests["mpi-mpirun"] = lambda: test_mpi(
     [(TORCHRUN, '["mpirun", "printenv"]'), ("[script]", '["MARK"], env { "MARK" = "forwarded" }')], "forwarded\n"
 )
+tests |= {f"launch-{name}": functools.partial(launch.test, *case) for name, case in launch.CASES.items()}
 tests |= {
     "ray": test_ray,
     "starter-job": test_starter_job,

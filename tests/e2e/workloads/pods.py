@@ -1,10 +1,11 @@
 """Runs a generated pod as a process, with its user, capabilities, variables, /dev/shm and DNS names."""
 
 import os
+import socket
 import subprocess
 from pathlib import Path
 
-from kit.namespaces import add_node, ip
+from kit.namespaces import add_node, inside, ip, wait
 from kit.pods import environment, expand, setpriv
 from kit.runner import sh
 
@@ -55,7 +56,7 @@ def start(name, spec, command=None, variables=None, annotations=None, image_user
         (
             volume["emptyDir"]["sizeLimit"].removesuffix("i")
             for volume in spec.get("volumes", [])
-            if volume["name"] == "shm"
+            if volume["name"] == "shm" and "sizeLimit" in volume["emptyDir"]
         ),
         "64M",
     )
@@ -84,3 +85,11 @@ def output(process):
         text = process.communicate()[0]
     assert process.returncode == 0, text[-2500:]
     return text
+
+
+def wait_for_port(pod, port, process):
+    def is_open():
+        with inside(pod), socket.socket() as client:
+            return client.connect_ex(("127.0.0.1", port)) == 0
+
+    assert wait(lambda: is_open() or process.poll() is not None, 120) and is_open(), output(process)
