@@ -105,7 +105,7 @@ fn only_a_closed_os_gets_the_nic_configuration_operator() {
         ("infiniband", "roce"),
         ("leaf = qm9700", "leaf = sn5610, congestion { pfc_priority = 3, dscp = 26 }"),
         ("kubeadm", "talos"),
-        ("sriov", "shared"),
+        ("sriov", "shared { write_firmware = true }"),
     ];
     let template = object(&with_edits(&design("firmware"), &roce), "NicConfigurationTemplate");
     assert_eq!(template["spec"]["nicSelector"]["pciAddresses"].as_array().unwrap().len(), 8);

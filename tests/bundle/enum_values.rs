@@ -42,6 +42,7 @@ const SHARDED_JOBS: &str = "let job = { queue = everyone, image = \"registry.exa
     workload d : training { ..job, model { ..small, sharding = zero3 } }
     workload e : training { ..job, model { ..small, sharding = fsdp } }
     storage node_disk";
+const MOUNTED_NAS: &str = "storage site : mounted { path = \"/nas\" }\nstorage node_disk";
 const ALL_OF_STD: (&str, &str) = ("use std.{cpu_1u, l40s_2u, sn5610, sn2201}", "use std");
 const AGENTGATEWAY: (&str, &str) =
     ("gateway office {", "gateway office { controller = agentgateway, addresses = 192.168.1.200");
@@ -422,6 +423,7 @@ pub const CASES: &[Case] = &[
             queue everyone",
         )],
     ),
+    ("examples/starter", &[("storage node_disk", MOUNTED_NAS)]),
 ];
 
 /// Enum values that the schema accepts but a rule rejects.
@@ -649,6 +651,9 @@ fn every_enum_value_is_built() {
 
     let mut all = EnumValues::new();
     kinds().for_each(|kind| schema_values(kind.name, kind, &mut all));
+
+    // A pool takes the values of `cluster.os`, and `host_changes` builds a mixed cluster.
+    all.retain(|variant| !variant.starts_with("pool.os.release"));
     let refused =
         |variant: &&String| UNSUPPORTED.iter().any(|refused| variant.starts_with(refused));
     let missing: Vec<&String> =

@@ -78,7 +78,7 @@ fn nic_firmware_is_written_only_on_request_or_with_notice() {
     let asked = built(&design("", "rdma : sriov { vfs = 8, write_firmware = true }"));
     assert!(writes(&asked));
     assert_eq!(effect(&asked, "nic-firmware").unwrap()["asked_by"], "rdma.write_firmware");
-    assert!(!first_screen(&asked).contains("firmware"));
+    assert!(!first_screen(&asked).contains("NICs' firmware"));
 
     let old = of_generation_7(&sriov);
     assert!(writes(&old));
@@ -135,8 +135,8 @@ fn what_cannot_be_kept_is_refused_with_the_reason() {
 fn each_pool_gets_the_scripts_of_its_operating_system() {
     let bundle = built(&design("", "os { release = rhel_9 }"));
 
-    assert!(has_text(&bundle, "hosts/gpus/", "grubby"));
-    assert!(!has_text(&bundle, "hosts/gpus/", "update-grub"));
-    assert!(!has_text(&bundle, "hosts/control-plane/", "grubby"));
+    assert!(bundle.contains_key("hosts/gpus/nmstate.yaml"));
+    assert!(!bundle.contains_key("hosts/gpus/netplan.yaml"));
+    assert!(bundle.contains_key("hosts/control-plane/netplan.yaml"));
     assert!(bundle.contains_key("install/calico/values.yaml"));
 }

@@ -102,8 +102,9 @@ pub(super) fn section(c: &Compilation, rows: &[Row]) -> String {
     }
 
     let mut out = String::from(
-        "\n## Changes to the hosts\n\nYour patches, Helm values, charts and manifests can add to this \
-        list.\n\n| The bundle | Changes | Risk | Asked for by | Pools |\n|---|---|---|---|---|\n",
+        "\n## Changes to the hosts\n\nYour patches, Helm values, charts and manifests can add to \
+        this list.\n\n| The bundle | Changes | Risk | Asked for by | Pools |\n\
+        |---|---|---|---|---|\n",
     );
     for row in rows {
         let [changes, risk] = row.effect.cells();

@@ -1,5 +1,5 @@
-//! Every change that a bundle can make to a host. A host step, a host file and an operator each name
-//! their effects. The bundle's README, the preflight summary and the manual list them.
+//! Every change that a bundle can make to a host. A host step, a host file and an operator each
+//! name their effects. The bundle's README, the preflight summary and the manual list them.
 
 use super::{Design, Kept, Pool};
 
@@ -44,8 +44,12 @@ pub(crate) struct Effect {
 
 /// Defines a constant for each effect, and the list `ALL`.
 macro_rules! effects {
-    ($($id:ident = [$($subject:ident),*], $text:literal $(, $(.$method:ident($($argument:expr)?))*)?;)*) => {
-        $(pub(crate) const $id: &Effect = &Effect::new(stringify!($id), &[$(Subject::$subject),*], $text)
+    ($(
+        $id:ident = [$($subject:ident),*], $text:literal
+        $(, $(.$method:ident($($argument:expr)?))*)?;
+    )*) => {
+        $(pub(crate) const $id: &Effect =
+            &Effect::new(stringify!($id), &[$(Subject::$subject),*], $text)
             $($(.$method($($argument)?))*)?;)*
         pub(crate) const ALL: &[&Effect] = &[$($id),*];
     };

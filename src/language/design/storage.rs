@@ -423,8 +423,9 @@ shape! {
             the volume.";
         #[serde(skip_serializing_if = "Option::is_none")]
         optional existing: Text, "Directory with existing data to mount, relative to the storage's \
-            export, mount point or bucket. `\".\"` is the whole export. With `host`, an absolute path. On \
-            `external` storage, the name of an existing PVC in the namespace of each workload.";
+            export, mount point or bucket. `\".\"` is the whole export. With `host`, an \
+            absolute path. On `external` storage, the name of an existing PVC in the namespace of \
+            each workload.";
         #[serde(skip_serializing_if = "Option::is_none")]
         optional host: Of<Host>, "Host that has the directory `existing`. The pods run there. \
             The storage must be node-local, such as `local_path`.";

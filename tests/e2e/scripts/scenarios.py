@@ -170,6 +170,9 @@ for key in ca sa front-proxy-ca etcd/ca; do put kubernetes/pki/$key.key; done
 JOINED = SERVER + "put kubernetes/kubelet.conf; put kubernetes/manifests/kube-apiserver.yaml\n"
 SNAPSHOT = "put /tmp/from/snapshot; put /etc/token; tar -Pcf /tmp/from/keys.tar /etc/token; rm /etc/token\n"
 IS_JOINED = "aic-kubeadm --check joined"
+WITH_HANDLER = """provide containerd; put /etc/containerd/config.toml '[runtimes.nvidia]'
+put /var/lib/aic/loading-handler
+"""
 CORRECTED_IMPORTS = """provide containerd; put /etc/containerd/config.toml 'certs.d [a.auth]'
 put /var/lib/aic/loading-logins
 """
@@ -179,6 +182,7 @@ KUBEADM = [
         "aic-kubeadm services 2.0 1.0", "put /etc/containerd/config.toml; put /etc/selinux/config SELINUX=enforcing"
     ),
     checked("aic-kubeadm logins", CORRECTED_IMPORTS),
+    checked("aic-kubeadm handler", WITH_HANDLER),
     Scenario("aic-kubeadm encryption-key", "put /etc/kubernetes/aic/encryption.template KEY_IS_MADE_ON_THE_HOST"),
     Scenario("aic-kubeadm kube-vip", SERVER),
     Scenario("aic-kubeadm init https://api.test", SERVER + "mkdir /var/lib/etcd/lost+found", check=IS_JOINED),

@@ -38,6 +38,8 @@ impl Platform for Talos {
             pool_files(c, id, pool, artifacts);
             artifacts
                 .declare(pool, &[effects::OPERATING_SYSTEM, effects::KUBERNETES, effects::SYSCTLS]);
+            artifacts.declare(pool, &[effects::HOST_NAME, effects::NETWORK]);
+            artifacts.declare(pool, &[effects::MODULES, effects::LIMITS]);
             artifacts.declare(pool, &hosts::kernel_effects(c, pool));
             if c.design
                 .control_plane

@@ -177,7 +177,7 @@ pub(super) fn kernel_effects(c: &Compilation, pool: &Pool) -> Vec<&'static Effec
     found
 }
 
-/// The operator's toolkit would register this handler. k3s and RKE2 find a host's toolkit themselves.
+/// The operator's toolkit would register this handler. k3s and RKE2 need no help.
 /// Source: NVIDIA/nvidia-container-toolkit, `nvidia-ctk runtime configure`.
 pub(super) fn nvidia_handler(c: &Compilation, pool: &Pool) -> Option<HostFile> {
     let design = &c.design;

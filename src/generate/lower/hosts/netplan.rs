@@ -28,10 +28,19 @@ pub fn documents(c: &Compilation, hosts: &[HostId]) -> Vec<Document> {
 fn host_document(c: &Compilation, host: HostId) -> Option<Document> {
     let network = network_of_host(c, host)?;
     let comment = match network.ethernets.iter().flatten().any(|(_, port)| port.is_infiniband) {
+        _ if keeps_ports(c, host) => KEPT_PORTS,
         true => "install with `aic-host network`, which also names the InfiniBand ports",
         false => "install as /etc/netplan/10-aic.yaml, mode 0600",
     };
     Some(document(c, host, &Netplan { network }, comment))
+}
+
+pub(super) const KEPT_PORTS: &str =
+    "install only with the playbook, which leaves out the ports of `keep`";
+
+fn keeps_ports(c: &Compilation, host: HostId) -> bool {
+    let pool = c.nodes.pool_of_host[host];
+    pool.is_some_and(|pool| !c.design.kept_ports(&c.design.pools[pool]).is_empty())
 }
 
 /// The minimum number of hosts for generating documents in parallel.

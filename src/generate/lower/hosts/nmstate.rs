@@ -14,7 +14,11 @@ use crate::language::design::{HostId, Pool};
 
 /// Builds one document per host in a pool, for `nmstate.service`.
 pub fn nmstate(c: &Compilation, pool: &Pool) -> Vec<Document> {
-    let comment = "install as /etc/nmstate/10-aic.yml, which nmstate.service applies";
+    let comment = if c.design.kept_ports(pool).is_empty() {
+        "install as /etc/nmstate/10-aic.yml, which nmstate.service applies"
+    } else {
+        netplan::KEPT_PORTS
+    };
     documents(c, &pool.hosts, comment)
 }
 

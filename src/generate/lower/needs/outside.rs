@@ -59,6 +59,10 @@ fn of_storage(c: &Compilation, storage: &Storage) -> Vec<Need> {
     }
     needs.extend(write_access(design, storage).map(|text| need(EXPORT, &text)));
 
+    if let Some(path) = storage.mount_point() {
+        needs
+            .push(need("Setting", &format!("On every host: the file system, mounted at `{path}`")));
+    }
     if design.needs_driver(storage) {
         let of_driver = (storage.driver().prerequisite)(design.cluster.distribution);
         let software = of_driver.into_iter().chain(transport_software(storage));

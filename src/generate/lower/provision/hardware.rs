@@ -23,7 +23,7 @@ pub(super) struct Hardware {
     os: Option<&'static str>,
     cores: i64,
     threads: i64,
-    /// The threads without which the design does not work. SMT is often only a guess of the library.
+    /// The threads without which the design does not work. SMT is often only our guess.
     needed_threads: i64,
     /// The virtual functions that the firmware of each rail must allow, because nothing writes it.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,5 +1,5 @@
-//! What the site manages itself in each pool, and what the cluster needs of it. Preflight checks these
-//! needs.
+//! What the site manages itself in each pool, and what the cluster needs of it. Preflight
+//! checks these needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 

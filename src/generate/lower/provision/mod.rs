@@ -523,11 +523,11 @@ impl<'a> Builder<'a> {
             }
 
             // The playbook does this itself, and Ignition does the rest.
-            let other = match self.plan.has_playbooks {
-                true => effects::LOGICAL_VOLUME,
-                false => effects::OPERATING_SYSTEM,
+            let others: &[_] = match self.plan.has_playbooks {
+                true => &[effects::LOGICAL_VOLUME],
+                false => &[effects::OPERATING_SYSTEM, effects::HOST_NAME, effects::NETWORK],
             };
-            self.artifacts.declare(pool, &[other]);
+            self.artifacts.declare(pool, others);
         }
     }
 

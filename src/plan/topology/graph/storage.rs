@@ -126,7 +126,7 @@ impl Gap {
                     design.fabrics[fabric].name
                 ),
                 "declare a `network` without `rail` on an RDMA fabric, and set it as the \
-                storage's `network`"
+                storage's `network`; `keep { ports }` leaves its ports to their owner"
                     .into(),
             ),
         }

@@ -94,13 +94,9 @@ impl Rancher {
         }
 
         let mut file = |name: &str, path: String, roles: &[Role], step: &str| {
-            builder.file(
-                &[effects::KUBERNETES],
-                &format!("control-plane/{name}"),
-                &path,
-                roles,
-                step,
-            );
+            let effect =
+                if name == "registries.yaml" { effects::REGISTRIES } else { effects::KUBERNETES };
+            builder.file(&[effect], &format!("control-plane/{name}"), &path, roles, step);
         };
         for name in ["config.yaml", "pod-security.yaml", "audit-policy.yaml"] {
             file(name, self.etc(name), SERVERS, "kubelet");
