@@ -34,6 +34,7 @@ mod lock;
 pub(crate) mod manifest_query;
 mod manifests;
 pub(crate) mod pipeline;
+mod pods;
 mod pools;
 mod programs;
 mod projection;
@@ -544,6 +545,7 @@ fn run_rules(rules: &[&Rule], context: &Context, projected: Option<&Context>) ->
     for rule in rules {
         match projected.filter(|_| rule.is(OnManifests::Projected)) {
             Some(projected) => rule.run(projected, &mut projected_report),
+            None if rule.is(OnManifests::AsPods) => rule.run(context, &mut projected_report),
             None => rule.run(context, &mut report),
         }
     }

@@ -1,13 +1,13 @@
-//! Lets one rule check both designs and user manifests. Pods and PVCs are added to a copy of the
-//! design as equivalent workloads and volumes, and each field keeps its YAML source location. Rules
-//! that are `Projected` check this copy.
+//! Lets one rule about volumes check both designs and user manifests. PVCs and the pods that mount
+//! them are added to a copy of the design, and each field keeps its YAML source location. Rules
+//! that are `Projected` check this copy. It has no resources of the pods, which `pods` provides.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Context;
 use super::manifest_query::ManifestPods;
-use super::programs::{gpus, is_gpu};
+use super::pods::manifest_origin;
 use crate::k8s::manifests::volumes::storage_of_claim;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Object, Pods};
@@ -18,6 +18,7 @@ use crate::language::design::{
 use crate::plan::nodes::admission::queue_of;
 use crate::plan::nodes::{Nodes, PodShape};
 use crate::support::base::compact::{IntoMap as _, Order as _};
+use crate::support::base::version::Version;
 use crate::support::base::{Diagnostic, Quantity, Span};
 
 /// A copy of the design that includes the pods and PVCs of user manifests.
@@ -67,7 +68,7 @@ impl Projection {
 
     fn workload(&self, cx: &Context, group: &ManifestPods) -> Workload {
         let ManifestPods { workload, object, pods, shape } = *group;
-        let (count, (shm, memory)) = (pods.count.max(1), memory(group));
+        let count = pods.count.max(1);
         let claims = pods.node.all("spec.volumes.*.persistentVolumeClaim");
         Workload {
             name: object.name.clone(),
@@ -76,14 +77,9 @@ impl Projection {
             pool: cx.nodes.pool_of_host[shape.candidates[0]],
             nodes: if pods.together { count } else { 1 },
             replicas: if pods.together || pods.end() { 1 } else { count },
-            gpus: gpus(shape) as i64,
-            cpu: pinned_cpus(pods),
-            memory: Quantity::bytes(memory),
-            shm: shm.map(Quantity::bytes),
-            hugepages: hugepages(shape),
             env: variables(pods).collect(),
             mounts: claims.filter_map(|claim| self.mount(group, claim)).collect(),
-            at: workload_origin(group),
+            at: manifest_origin(group),
             ..workload.clone()
         }
     }
@@ -119,68 +115,15 @@ fn are_colocated(group: &ManifestPods) -> bool {
     group.shape.candidates.len() == 1 || group.spec().has("affinity.podAffinity")
 }
 
-fn hugepages(shape: &PodShape) -> Quantity {
-    let pages = shape.requests.iter().filter(|(name, _)| name.starts_with("hugepages-"));
-    Quantity::bytes(pages.map(|(_, bytes)| bytes).sum::<i128>())
-}
-
 fn variables(pods: &Pods) -> impl Iterator<Item = (String, String)> {
     let plain = pods.node.all("spec.containers.*.env.*").filter(|entry| entry.has("value"));
     plain.map(|entry| (entry.str("name").to_owned(), entry.str("value").to_owned()))
 }
 
-/// Returns the pinned CPU count of one container. Prefers an odd count, then the largest count.
-fn pinned_cpus(pods: &Pods) -> i64 {
-    let all =
-        pods.all_containers().filter_map(|container| container.amount("resources.limits.cpu"));
-    let integral = all.filter(|cpus| cpus % 1000 == 0).map(|cpus| (cpus / 1000) as i64);
-    integral.max_by_key(|cpus| (cpus % 2, *cpus)).filter(|_| pods.are_guaranteed()).unwrap_or(0)
-}
-
-/// Returns the size of /dev/shm and the memory limit. The limit is 0 unless /dev/shm exceeds it or
-/// the pod has Guaranteed QoS.
-fn memory(group: &ManifestPods) -> (Option<i128>, i128) {
-    let shm = shared_memory(group.pods).and_then(|volume| volume.amount("emptyDir.sizeLimit"));
-    let limits = memory_limit(group.pods);
-    let counted = limits.filter(|limit| group.pods.are_guaranteed() || shm > Some(*limit));
-    (
-        shm.filter(|size| Some(*size) != limits && *size > 0).map(|size| size / 1000),
-        counted.unwrap_or(0) / 1000,
-    )
-}
-
-fn memory_limit(pods: &Pods) -> Option<i128> {
-    let (containers, _) = pods.containers();
-    containers.iter().map(|container| container.amount("resources.limits.memory")).sum()
-}
-
-fn shared_memory(pods: &Pods) -> Option<&Arc<Node>> {
-    let mut mounts = pods.node.all("spec.containers.*.volumeMounts.*");
-    pods.node.named(
-        "spec.volumes",
-        mounts.find(|mount| mount.str("mountPath") == "/dev/shm")?.str("name"),
-    )
-}
-
-fn workload_origin(group: &ManifestPods) -> Origin {
-    let request_span =
-        |prefix: &'static str| (prefix, group.pods.asked_at(|name| name.starts_with(prefix)));
-    let shm = shared_memory(group.pods).map(|volume| ("shm", volume.span_at("emptyDir.sizeLimit")));
-    let (spec, count) = (group.spec(), group.count_span());
-    let fields = [
-        ("gpus", group.pods.asked_at(is_gpu)),
-        ("nodes", count),
-        ("replicas", count),
-        ("mount", spec.span_at("volumes")),
-        ("env", spec.span_at("containers.0.env")),
-    ];
-    origin(
-        group.object,
-        fields.into_iter().chain(["cpu", "memory", "hugepages"].map(request_span)).chain(shm),
-    )
-}
-
-fn origin<'a>(object: &Object, fields: impl IntoIterator<Item = (&'a str, Span)>) -> Origin {
+pub(super) fn origin<'a>(
+    object: &Object,
+    fields: impl IntoIterator<Item = (&'a str, Span)>,
+) -> Origin {
     let fields = Arc::new(fields.into_iter().map(|(name, at)| (name.to_owned(), at)).into_map());
     Origin {
         head: object.root.span_at("metadata.name"),
@@ -275,5 +218,9 @@ pub fn map_to_manifest(cx: &Context, mut diagnostic: Diagnostic) -> Diagnostic {
         return diagnostic;
     }
     diagnostic.labels.order_by_key(|label| object_at(label.span).is_none());
-    Diagnostic { fixes: Vec::new(), ..diagnostic }.since("0.2.0")
+
+    let of_rule = super::find(diagnostic.code).map(|rule| rule.since);
+    let releases = [diagnostic.since.or(of_rule), Some("0.2.0")].into_iter().flatten();
+    let since = releases.max_by_key(|release| Version::parse(release));
+    Diagnostic { fixes: Vec::new(), since, ..diagnostic }
 }

@@ -28,6 +28,10 @@ pub(super) enum Coverage {
 pub(crate) enum OnManifests {
     /// The rule sees pods and PVCs as workloads and volumes. See `projection`.
     Projected,
+    /// The rule reads `Context::pods`, and its labels can be in a manifest.
+    AsPods,
+    /// The rule has seen the containers of `pod` blocks, so only a patch can change its result.
+    AfterBlocks,
     /// The rule compares the user's objects with the bundle, so it skips generated objects.
     OnlyWritten,
     /// The rule reports an object that takes what the bundle uses, so it skips the bundle's files.

@@ -37,6 +37,7 @@ mod records;
 pub mod references;
 pub mod released;
 mod rented;
+mod running_pods;
 mod sites;
 pub mod small_clusters;
 pub mod stock_hosts;

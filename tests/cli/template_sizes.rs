@@ -77,7 +77,11 @@ fn every_gpu_server_works_in_the_production_template() {
             ("llama_3_1_70b", "llama_3_1_8b"),
             ("100_000_000_000", "1"),
         ];
-        assert_eq!(reported(&checked(&with_edits(&template, &edits))), [""; 0], "{server}");
+        let mut found = reported(&checked(&with_edits(&template, &edits)));
+
+        // Trays outside a rack-scale system get no IMEX channel.
+        found.retain(|line| !(server.ends_with("_tray") && line.starts_with("AIC0807")));
+        assert_eq!(found, [""; 0], "{server}");
     }
 }
 

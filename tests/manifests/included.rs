@@ -76,8 +76,8 @@ fn each_error_is_reported_at_its_line() {
         let actual: BTreeSet<(usize, String)> = c
             .diagnostics
             .iter()
-            // Some samples have no queue label.
-            .filter(|d| d.severity != Severity::Advice && d.code != "AIC1110")
+            // Some samples have no queue label, or are Burstable.
+            .filter(|d| d.severity != Severity::Advice && !["AIC1110", "AIC0720"].contains(&d.code))
             .map(|d| match location(d) {
                 Some((file, line)) if file == name => (line, d.code.to_owned()),
                 other => (0, format!("{} {} at {other:?}", d.code, d.message)),

@@ -403,4 +403,22 @@ impl Defaults {
 
     /// Hosts with firewalld get Calico by default, because Cilium does not work beside it.
     pub(crate) const CNI_BESIDE_FIREWALLD: Self = Self::Eighth;
+
+    /// The Training Operator's init container is Guaranteed if a pool pins CPUs.
+    pub(crate) const PINNED_PYTORCH_WORKERS: Self = Self::Eighth;
+
+    /// UCX and NVSHMEM get the traffic class, and a pod in the host network its host's interface.
+    pub(crate) const VARIABLES_OF_ALL_LIBRARIES: Self = Self::Eighth;
+
+    /// Pods that span the trays of an NVLink rack get an IMEX channel, or do not use that NVLink.
+    pub(crate) const IMEX_IN_RACKS: Self = Self::Eighth;
+
+    /// An MPIJob finds `torchrun` in a shell command, dials its sshd's port, and prepares sshd.
+    pub(crate) const PREPARED_LAUNCH: Self = Self::Eighth;
+
+    /// A job starts one process for each MIG instance.
+    pub(crate) const PROCESS_PER_INSTANCE: Self = Self::Eighth;
+
+    /// Tasks have an index, `restarts = 0` covers evictions, and finished pods keep their logs.
+    pub(crate) const LITERAL_JOBS: Self = Self::Eighth;
 }

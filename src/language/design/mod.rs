@@ -31,6 +31,7 @@ mod host_groups;
 mod image_fit;
 pub(crate) mod install_disk;
 mod keep;
+pub(crate) mod launch;
 mod lists;
 mod lock;
 pub(crate) mod locked_rails;

@@ -51,6 +51,10 @@ impl Workload {
         self.pod.is_some() || self.roles().iter().any(|role| role.pod.is_some())
     }
 
+    pub(crate) fn uses_host_network(&self) -> bool {
+        self.pod_field("hostNetwork").is_some_and(|value| *value == true)
+    }
+
     /// The last value that the blocks of this part give to a field of the pod's `spec`.
     pub(crate) fn pod_field(&self, name: &str) -> Option<&Value> {
         self.pod_blocks().iter().rev().find_map(|block| block.value.get(name))

@@ -169,7 +169,8 @@ shape! {
             "Driver branch (`580`) or \
             version.";
         default allocation: Allocation = "device_plugin", "Mechanism that allocates GPUs to pods.";
-        default imex: Bool = "false", "Enable IMEX channels for multi-node NVLink.";
+        default imex: Bool = "false", "Enable IMEX channels for multi-node NVLink. In an NVLink \
+            rack, the default is `true` if the bundle can install their driver.";
     }
     groups {
         once mig: Mig;
@@ -233,8 +234,9 @@ shape! {
             "Fabrics whose ports are allocated to pods. Defaults to the only InfiniBand or RoCE \
             fabric.";
         default write_firmware: Bool = "false", "Let the operators write the number of virtual \
-            functions, the link type and, on Talos and OpenShift, the settings for lossless RoCE to \
-            the NICs' firmware. Each change reboots the host, and some hosts need a power cycle.";
+            functions, the link type and, on Talos and OpenShift, the settings for lossless RoCE \
+            to the NICs' firmware. Each change reboots the host, and some hosts need a power \
+            cycle.";
     }
     models mode: Rdma, true;
 }

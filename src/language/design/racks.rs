@@ -230,3 +230,23 @@ impl Supply {
         if self.phases == 3 { 3_f64.sqrt() } else { 1.0 }
     }
 }
+
+impl Design {
+    /// Whether NVLink is known to join a host's GPUs with those of other hosts.
+    pub(crate) fn is_in_nvlink_rack(&self, host: HostId) -> bool {
+        let rack = self.hosts[host].rack.and_then(|rack| self.racks[rack].system.as_ref());
+        let mut fabrics = self.fabrics.iter().filter(|fabric| fabric.joins_racks());
+        rack.is_some_and(|system| system.rack_nvlink)
+            || fabrics.any(|fabric| fabric.attach.iter().any(|port| port.host == host))
+    }
+}
+
+impl System {
+    /// Whether these are several superchips whose NVLink ports all lead out of the host.
+    pub(crate) fn is_nvlink_tray(&self) -> bool {
+        let has = |medium: LinkMedium| self.links.iter().any(|link| link.medium == medium);
+        has(LinkMedium::NvlinkC2c)
+            && !has(LinkMedium::Nvlink)
+            && self.gpus().filter(|(_, gpu)| gpu.nvlink.is_some()).count() > 1
+    }
+}

@@ -164,8 +164,9 @@ shape! {
         #[serde(skip_serializing_if = "Option::is_none")]
         optional pod: Data, "Fields of a Kubernetes pod's `spec`, which are merged into each pod \
             template. `container` stands for the main container.";
-        default restarts: Int = "3", "Number of failures that a job survives. An eviction is not \
-            a failure.", in 0..=MOST;
+        default restarts: Int = "3", "Number of failures that a job survives. An eviction counts \
+            only if this is 0. Even then, a job runs again after Kueue suspends it, a PyTorchJob \
+            replaces a deleted pod, and Kubernetes can start a pod twice.", in 0..=MOST;
         optional heterogeneous: Text, "Allows one job to span different GPU models. Give the \
             reason as the value.";
     }
@@ -265,7 +266,8 @@ models! {
         Training "A gang of pods that start and fail together." (Box<Training>)
         Inference "A model server." (Box<Inference>)
         Batch "Independent pods that run to completion." {
-            default completions: Int = "1", "Number of pods that must succeed.";
+            default completions: Int = "1", "Number of pods that must succeed. If there are \
+                several, each has its number in `JOB_COMPLETION_INDEX`.";
             default parallelism: Int = "1", "Number of pods that run in parallel.";
             optional at_least: Int,
                 "Minimum parallelism with which the job can start if there is not enough capacity \
@@ -377,6 +379,13 @@ pub(crate) const GENERATED: Span =
 /// The maximum number of jobs per declaration.
 pub const MOST_JOBS: i64 = 1000;
 
+impl Design {
+    /// Whether an eviction fails the job.
+    pub(crate) fn runs_once(&self, job: &Workload) -> bool {
+        job.restarts == 0 && self.lock.has(Defaults::LITERAL_JOBS)
+    }
+}
+
 impl Workload {
     pub(crate) fn may_request_renamed_gpus(&self, pool: &super::Pool) -> bool {
         self.resources.keys().any(|name| pool.may_rename_gpus_to(name))
@@ -402,6 +411,11 @@ impl Workload {
     /// The CPU request.
     pub(crate) fn millicores(&self) -> i64 {
         self.cpu.saturating_mul(1000).saturating_add(self.cpu_fraction)
+    }
+
+    /// The millicores and the memory as the design writes them, for comparing it with itself.
+    pub(crate) fn stated_requests(&self) -> (i64, Quantity) {
+        (self.millicores(), self.memory)
     }
 
     /// The stated limit, or else the request.

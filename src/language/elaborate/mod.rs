@@ -288,6 +288,9 @@ impl<'l> Builder<'_, 'l> {
             self.read_all(&objects["control_plane"], |r| self.control_plane(r)).pop();
         design.pools = self.read_all(&objects["pool"], |r| self.pool(&design, r)).into();
         pool::add_hosts_on_demand(&mut design);
+        if self.lock.has(Defaults::IMEX_IN_RACKS) {
+            pool::enable_imex_in_racks(&mut design);
+        }
         if self.lock.has(Defaults::CNI_BESIDE_FIREWALLD) {
             cluster::choose_cni_for_firewalld(&mut design);
         }

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::language::design::define::{Shaped as _, Source as _};
+use crate::support::versions::Feature;
 
 /// The only driver branch that supports all GPUs from Pascal to Blackwell. Changing it requires a
 /// new generation of defaults.
@@ -52,6 +53,33 @@ pub(super) fn add_hosts_on_demand(design: &mut Design) {
                 let own = ports.iter().filter(|port| port.host == *model);
                 fabric.attach.extend(own.map(|port| PortRef { host, ..*port }));
             }
+        }
+    }
+}
+
+/// Enables IMEX in each NVLink rack whose pool does not decide, where it can work.
+pub(super) fn enable_imex_in_racks(design: &mut Design) {
+    let cluster = &design.cluster;
+    let has_driver = Feature::Claims.is_in(&cluster.kubernetes)
+        && !cluster.supplier(Component::GpuOperator).is_owner();
+    if !has_driver {
+        return;
+    }
+
+    for id in design.pools.ids() {
+        let pool = &design.pools[id];
+        let is_open = pool.sound && pool.at.set("gpu.imex").is_none();
+        let has_whole_gpus = pool.runtime == Runtime::Default
+            && pool.gpu.as_ref().is_some_and(|gpu| !gpu.own_plugin_config());
+        let is_in_rack = pool.hosts.first().is_some_and(|host| design.is_in_nvlink_rack(*host));
+
+        if is_open
+            && has_whole_gpus
+            && is_in_rack
+            && design.gpu_vendor(pool) == GpuVendor::Nvidia
+            && let Some(gpu) = &mut design.pools[id].gpu
+        {
+            gpu.imex = true;
         }
     }
 }

@@ -296,6 +296,28 @@ pub(crate) fn selects_by_name(design: &Design, job: &Workload) -> bool {
         || job.nodes > 1 && !has_queue
 }
 
+/// Whether a selector of the bundle would miss a workload's pods with this label, or take them for
+/// those of another workload.
+pub(crate) fn is_selected(design: &Design, workload: &Workload, key: &str, value: &str) -> bool {
+    let neighbors = design.workloads.iter().filter(|other| other.namespace == workload.namespace);
+    let has_roles = !workload.roles().is_empty();
+
+    match key {
+        "app.kubernetes.io/managed-by" => value != "aic",
+        PART_OF if has_roles => value != workload.name,
+        PART_OF => neighbors.filter(|other| !other.roles().is_empty()).any(|w| w.name == value),
+        NAME if pod_names(workload) == [value] => false,
+        NAME => {
+            let is_placed_together = workload.place.within.or(workload.place.prefer).is_some();
+            workload.is_served()
+                || is_placed_together
+                || selects_by_name(design, workload)
+                || neighbors.flat_map(pod_names).any(|name| name == value)
+        }
+        _ => false,
+    }
+}
+
 /// The values of the name label on the pods of a workload.
 fn pod_names(workload: &Workload) -> Vec<String> {
     workload.parts().iter().map(|part| part.name.clone()).collect()

@@ -2,6 +2,7 @@
 //!
 //! Its [`PodShape`] has the resources and the hosts, which placement and quotas count.
 
+pub(crate) mod containers;
 mod written;
 
 use std::collections::BTreeMap;
@@ -83,6 +84,19 @@ pub(crate) enum Rails {
     Requested,
     /// It says that it uses RDMA, but gets its devices in another way, such as by a patch.
     Prepared,
+}
+
+/// The GPUs or MIG instances of each pod of a workload that has no roles, or of one role.
+pub(crate) fn requested_gpus(part: &Workload) -> i64 {
+    part.slice.as_ref().map_or(part.gpus, |(_, count)| *count)
+}
+
+/// The most that any pod of a workload requests.
+pub(crate) fn most_gpus(workload: &Workload) -> i64 {
+    match (&workload.slice, workload.roles()) {
+        (Some(_), _) | (None, []) => requested_gpus(workload),
+        (None, roles) => roles.iter().map(|role| role.gpus).max().unwrap_or(0),
+    }
 }
 
 impl PodGpus {

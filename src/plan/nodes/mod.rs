@@ -13,6 +13,7 @@ pub mod placement;
 pub(crate) mod pods;
 pub(crate) mod privileges;
 pub mod queues;
+pub(crate) mod rack_nvlink;
 pub(crate) mod registration;
 pub mod resources;
 pub mod runtime;

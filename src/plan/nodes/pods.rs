@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use super::final_pod::requested_gpus;
+use super::rack_nvlink::RackNvlink;
 use super::resources::{
-    CHANNELS, CLAIMED_PORTS, EFA_POD_PAGES, Resources, amount, by_claim, efa, has_imex,
-    hugepage_resource, is_extended, mig_resource, ports, satisfies,
+    CHANNELS, CLAIMED_PORTS, EFA_POD_PAGES, Resources, amount, by_claim, efa, hugepage_resource,
+    is_extended, mig_resource, ports, satisfies,
 };
 use super::{Nodes, gpu_resource, sandbox};
 use crate::k8s::manifests::pods::Amounts;
@@ -227,7 +229,7 @@ fn requests(design: &Design, pool: &Pool, workload: &Workload) -> Resources {
     }
     out.extend(hugepages(pool, workload));
     out.extend(gpus(design, pool, workload));
-    out.extend(channel(pool, workload));
+    out.extend(channel(design, pool, workload));
     if workload.rdma {
         add_rdma(&mut out, design, pool);
     }
@@ -251,9 +253,9 @@ fn page_size(pool: &Pool) -> i128 {
 }
 
 /// The IMEX channel through which GPUs in different pods share memory.
-fn channel(pool: &Pool, workload: &Workload) -> Option<(String, i128)> {
-    let shares = has_imex(pool) && workload.nodes > 1 && workload.gpus > 0;
-    shares.then(|| (CHANNELS.to_owned(), 1))
+fn channel(design: &Design, pool: &Pool, workload: &Workload) -> Option<(String, i128)> {
+    let nvlink = RackNvlink::of(design, pool, workload.nodes, requested_gpus(workload));
+    (nvlink == RackNvlink::Channel).then(|| (CHANNELS.to_owned(), 1))
 }
 
 pub(super) fn add_rdma(requests: &mut Resources, design: &Design, pool: &Pool) {

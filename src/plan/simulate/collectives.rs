@@ -2,10 +2,11 @@
 //! names) on AMD GPUs, and HCCL on Gaudi. Generated pods use these settings, and rules compare user
 //! settings with them.
 
+use super::fabric_variables::{self, Library, Setting};
 use crate::language::design::devices::identity::PortIdentity;
 use crate::language::design::devices::layouts::Layout;
 use crate::language::design::{
-    Design, Fabric, FabricId, FabricWord, GpuVendor, Pool, Rdma, ShapeWord,
+    Defaults, Design, Fabric, FabricId, FabricWord, GpuVendor, Pool, Rdma, ShapeWord,
 };
 use crate::plan::nodes::resources::RailPort;
 
@@ -41,7 +42,7 @@ pub(crate) fn has_separate_subnets(design: &Design, pool: &Pool) -> bool {
         .networks
         .iter()
         .filter(|own| own.rail.is_some() && !own.is_pairs() && is_own(&own.fabric));
-    design.lock.has(crate::language::design::Defaults::UNROUTED_RAILS_APART) && rails.count() > 1
+    design.lock.has(Defaults::UNROUTED_RAILS_APART) && rails.count() > 1
 }
 
 /// Whether the pool uses a rail-only fabric, in which traffic cannot cross rails.
@@ -153,8 +154,7 @@ fn verbs_env(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<Variable> 
 
 /// Selects RoCE v2, the address family of the rails, and the traffic class that the switches
 /// expect.
-fn roce(design: &Design, pool: &Pool) -> impl Iterator<Item = Variable> {
-    let mark = fabrics(design, pool).find_map(Fabric::congestion);
+fn roce(design: &Design, pool: &Pool) -> Vec<Variable> {
     let rails = design.layouts.of(pool).iter().flat_map(|layout| &layout.rails);
     let networks = Vec::from_iter(rails.filter_map(|rail| rail.network));
     let is_ipv6 = !networks.is_empty()
@@ -163,5 +163,26 @@ fn roce(design: &Design, pool: &Pool) -> impl Iterator<Item = Variable> {
 
     let variables =
         [("NCCL_IB_ROCE_VERSION_NUM", "2".into()), ("NCCL_IB_ADDR_FAMILY", family.into())];
-    variables.into_iter().chain(mark.map(|mark| ("NCCL_IB_TC", mark.traffic_class().to_string())))
+    let mut variables = Vec::from(variables);
+
+    // NVSHMEM's queue pairs ignore the host's default class.
+    let sets_all = design.lock.has(Defaults::VARIABLES_OF_ALL_LIBRARIES);
+    for variable in fabric_variables::ALL {
+        let is_read = match variable.library {
+            Library::Nvshmem => sets_all && design.gpu_vendor(pool) == GpuVendor::Nvidia,
+            Library::Ucx => sets_all,
+            Library::Nccl | Library::Gloo => true,
+        };
+        if variable.setting == Setting::TrafficClass && is_read {
+            variables.extend(traffic_class(design, pool).map(|n| (variable.name, n.to_string())));
+        }
+    }
+    variables
+}
+
+/// The traffic class that the switches of a RoCE fabric expect.
+pub(crate) fn traffic_class(design: &Design, pool: &Pool) -> Option<i64> {
+    let is_roce = fabrics(design, pool).any(|fabric| fabric.word() == FabricWord::Roce);
+    let mark = fabrics(design, pool).find_map(Fabric::congestion)?;
+    is_roce.then(|| mark.traffic_class())
 }

@@ -2,6 +2,7 @@
 
 pub mod attributes;
 pub mod collectives;
+pub(crate) mod fabric_variables;
 pub(crate) mod failures;
 pub(crate) mod ranks;
 pub(crate) mod serving;

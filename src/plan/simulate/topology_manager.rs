@@ -6,12 +6,19 @@
 //! node. Source: kubernetes/kubernetes, pkg/kubelet/cm: topologymanager/policy.go, the static
 //! policies of cpumanager and memorymanager, and devicemanager/topology_hints.go.
 
+pub(crate) mod kubelet;
+
 use crate::language::design::{Design, HostId, Manager, NumaPolicy, Pool, Rdma, System};
 use crate::plan::nodes::resources::{self, Resources};
 use crate::plan::topology::DeviceGraph;
 
 /// The kubelet's default for `max-allowable-numa-nodes`.
 pub const MAX_NUMA_NODES: usize = 8;
+
+/// Whether the policy rejects a pod that it cannot align.
+pub fn is_strict(policy: NumaPolicy) -> bool {
+    matches!(policy, NumaPolicy::Restricted | NumaPolicy::SingleNumaNode)
+}
 
 /// The inclusive ranges of the cores on each socket that are reserved for the system.
 pub fn reserved_cores(system: &System, cores: i64) -> Vec<(i64, i64)> {
@@ -67,11 +74,21 @@ impl Admission {
         requests: &Resources,
         is_guaranteed: bool,
     ) -> Option<Self> {
-        let system = &design.hosts[host].system;
-        let nodes = usize::try_from(system.numa_nodes()).ok().filter(|n| *n <= MAX_NUMA_NODES)?;
-        if !matches!(pool.numa_policy, NumaPolicy::Restricted | NumaPolicy::SingleNumaNode) {
+        if !is_strict(pool.numa_policy) {
             return None;
         }
+        Self::with_any_policy(design, pool, (host, graph), requests, is_guaranteed)
+    }
+
+    fn with_any_policy(
+        design: &Design,
+        pool: &Pool,
+        (host, graph): (HostId, &DeviceGraph),
+        requests: &Resources,
+        is_guaranteed: bool,
+    ) -> Option<Self> {
+        let system = &design.hosts[host].system;
+        let nodes = usize::try_from(system.numa_nodes()).ok().filter(|n| *n <= MAX_NUMA_NODES)?;
         let allocatable = resources::shape(design, pool, host).allocatable;
         let is_pinned = |manager| is_guaranteed && manager == Manager::Static;
         let (mut managers, mut memory) = (Vec::new(), Vec::new());

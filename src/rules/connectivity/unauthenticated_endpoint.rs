@@ -3,6 +3,7 @@ use crate::k8s::manifests::Object;
 use crate::k8s::manifests::kinds;
 use crate::k8s::manifests::yaml::Node;
 use crate::language::design::{Auth, Route};
+use crate::plan::nodes::final_pod::most_gpus;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, report_all};
 use crate::support::base::Span;
 use crate::support::base::{Diagnostic, Report, Severity};
@@ -156,8 +157,7 @@ fn classify(Route { workload, .. }: &Route) -> Option<(&'static str, Auth)> {
     } else if has(DASHBOARDS) {
         Some(("a notebook or dashboard", Auth::Login))
     } else {
-        (workload.gpus > 0 || workload.slice.is_some())
-            .then_some(("a service with GPUs", Auth::Keys))
+        (most_gpus(workload) > 0).then_some(("a service with GPUs", Auth::Keys))
     }
 }
 

@@ -1,4 +1,5 @@
 use crate::language::design::{Fabric, FabricId, Network, NetworkId, Pool, Storage, Workload};
+use crate::plan::nodes::final_pod::requested_gpus;
 use crate::plan::nodes::resources::rail_rate;
 use crate::plan::topology::ports::{mbps, quantity};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
@@ -30,7 +31,8 @@ const LARGE_JOB: i64 = 64;
 
 /// AIC0901 reports a job that ignores a training fabric.
 fn check_node_network(cx: &Context, workload: &Workload, pool: &Pool) -> Option<Diagnostic> {
-    let (gpus, host) = (workload.nodes.saturating_mul(workload.gpus), *pool.hosts.first()?);
+    let (gpus, host) =
+        (workload.nodes.saturating_mul(requested_gpus(workload)), *pool.hosts.first()?);
     let is_faster = |(id, own): (FabricId, &Fabric)| {
         (own.is_training() || own.joins_racks()) && !cx.topology.ports_of_host(id, host).is_empty()
     };

@@ -1,6 +1,7 @@
 use crate::k8s::manifests::{Manifest, Object, Pods};
 use crate::language::design::{Mig, MigStrategy, Pool, Suggest as _, Workload};
 use crate::plan::nodes::PodShape;
+use crate::plan::nodes::final_pod::requested_gpus;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
 use crate::support::base::{Diagnostic, Report, Severity, Span};
 
@@ -37,7 +38,7 @@ fn check_workload(workload: &Workload, pool: &Pool) -> Option<Diagnostic> {
         (Some(profile), None) => Some(no_slices(workload, pool, profile)),
         (Some(profile), Some(mig)) => (!mig.layout.contains(profile))
             .then(|| profile_not_in_layout(workload, pool, profile, &mig.layout)),
-        (None, Some(mig)) => (workload.gpus > 0 && mig.strategy == MigStrategy::Mixed)
+        (None, Some(mig)) => (requested_gpus(workload) > 0 && mig.strategy == MigStrategy::Mixed)
             .then(|| whole_gpus(workload, pool)),
         (None, None) => None,
     }

@@ -1,4 +1,5 @@
-use crate::language::design::{Host, Pool, PoolId, Workload};
+use crate::language::design::{Host, Pool, PoolId};
+use crate::rules::pods::Pod;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -8,7 +9,7 @@ pub static RULE: Rule = Rule {
     summary: "multi-GPU pod may get GPUs from different NVLink groups",
     since: "0.1.0",
     check: Plain(check),
-    on_manifests: &[Projected],
+    on_manifests: &[AsPods],
     ..rule!("nvlink-pairs")
 };
 
@@ -20,9 +21,14 @@ fn check(cx: &Context, report: &mut Report) {
 fn check_pool(cx: &Context, id: PoolId, pool: &Pool) -> Option<Diagnostic> {
     let host = cx.first_host(pool)?;
     let domain = partial_domain_size(cx, host)?;
-    let joined = gpu_workloads(cx, id).find(|workload| (2..=domain).contains(&workload.gpus))?;
-    let odd = gpu_workloads(cx, id).find(|workload| workload.gpus % domain != 0)?;
-    Some(split_domain(pool, host, domain, joined, odd))
+
+    let mut pods = cx.pods();
+    pods.retain(|pod| pod.pool_id == id);
+    let joined = pods.iter().find(|pod| (2..=domain).contains(&pod.gpus))?;
+    let odd = pods.iter().find(|pod| pod.gpus % domain != 0)?;
+
+    let diagnostic = split_domain(pool, host, domain, joined, odd);
+    Some(joined.dated_with_roles(odd.dated_with_roles(diagnostic)))
 }
 
 /// The NVLink group size. `None` if NVLink connects all or none of the host's GPUs.
@@ -31,18 +37,7 @@ fn partial_domain_size(cx: &Context, host: &Host) -> Option<i64> {
     (2..host.system.gpus().count()).contains(&domain).then_some(domain as i64)
 }
 
-fn gpu_workloads<'a>(cx: &Context<'a>, id: PoolId) -> impl Iterator<Item = &'a Workload> {
-    let workloads = cx.workloads().map(|(_, workload, _)| workload);
-    workloads.filter(move |workload| cx.design.pool_of(workload) == Some(id) && workload.gpus > 0)
-}
-
-fn split_domain(
-    pool: &Pool,
-    host: &Host,
-    domain: i64,
-    joined: &Workload,
-    odd: &Workload,
-) -> Diagnostic {
+fn split_domain(pool: &Pool, host: &Host, domain: i64, joined: &Pod, odd: &Pod) -> Diagnostic {
     let (first, name) = (joined.subject(), &pool.name);
     let diagnostic = RULE
         .diagnostic(format!(
@@ -59,8 +54,8 @@ fn split_domain(
         .at(pool.at.field("hosts"), format!("{system}: NVLink between {domain} GPUs"))
 }
 
-fn label_workloads(diagnostic: Diagnostic, joined: &Workload, odd: &Workload) -> Diagnostic {
+fn label_workloads(diagnostic: Diagnostic, joined: &Pod, odd: &Pod) -> Diagnostic {
     let intact = format!("{} GPUs, connected by NVLink only if a whole group is free", joined.gpus);
-    let breaks = format!("`{}` requests {}, which splits a group", odd.name, odd.gpus);
-    diagnostic.at(joined.at.field("gpus"), intact).at(odd.at.field("gpus"), breaks)
+    let breaks = format!("`{}` requests {}, which splits a group", odd.name(), odd.gpus);
+    diagnostic.at(joined.span("gpus"), intact).at(odd.span("gpus"), breaks)
 }

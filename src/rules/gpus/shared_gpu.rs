@@ -1,7 +1,6 @@
 use crate::language::design::devices::Gpus;
-use crate::language::design::{Pool, Sharing, SharingMode, Suggest as _, Workload};
-use crate::plan::nodes::PodShape;
-use crate::rules::programs::gpus;
+use crate::language::design::{Sharing, SharingMode, Suggest as _};
+use crate::rules::pods::Pod;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -11,15 +10,14 @@ pub static RULE: Rule = Rule {
     summary: "pod requests more than one shared GPU",
     since: "0.1.0",
     check: Plain(check),
-    on_manifests: &[Projected, UngatedWithPool],
+    on_manifests: &[AsPods, UngatedWithPool],
     ..rule!("shared-gpu")
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    for (id, workload, pool) in cx.workloads() {
-        if let Some(sharing) = Gpus::of(cx.design, pool).and_then(|gpus| gpus.sharing) {
-            let many = cx.nodes.pods[id].iter().filter(|shape| gpus(shape) > 1);
-            many.for_each(|shape| report.push(multiple_slots(workload, shape, pool, sharing)));
+    for pod in cx.pods().iter().filter(|pod| pod.gpus > 1) {
+        if let Some(sharing) = Gpus::of(cx.design, pod.pool).and_then(|gpus| gpus.sharing) {
+            report.push(multiple_slots(pod, sharing));
         }
     }
 }
@@ -36,21 +34,16 @@ fn why(mode: SharingMode) -> &'static str {
     }
 }
 
-fn multiple_slots(
-    workload: &Workload,
-    shape: &PodShape,
-    pool: &Pool,
-    sharing: &Sharing,
-) -> Diagnostic {
-    let (slots, replicas) = (gpus(shape), sharing.replicas);
+fn multiple_slots(pod: &Pod, sharing: &Sharing) -> Diagnostic {
+    let (pool, slots, replicas) = (pod.pool, pod.gpus, sharing.replicas);
     RULE.diagnostic(format!(
         "{} requests {slots} GPUs, but pool `{}` shares each GPU among {replicas} pods",
-        workload.part_subject(&shape.name),
+        pod.subject(),
         pool.name
     ))
-    .at(workload.at.field("gpus"), "a larger request does not give a larger share")
+    .at(pod.span("gpus"), "a larger request does not give a larger share")
     .at(pool.at.field("gpu.sharing"), format!("{replicas} replicas per GPU"))
     .why(why(sharing.mode))
-    .suggest(workload.at.by_syntax(Some(workload.at.edit("gpus", 1)), None))
+    .suggest(pod.at().by_syntax(Some(pod.at().edit(&pod.path("gpus"), 1)), None))
     .or("request several GPUs only in a pool without `sharing`")
 }

@@ -1,6 +1,7 @@
-use crate::language::design::FabricWord;
-use crate::language::design::{Design, Host, HostId, Pool, Suggest as _, Workload};
-use crate::rules::{Check::Plain, Context, Coverage::*, Rule, kubernetes, manifests, report_all};
+use crate::language::design::{Host, Pool, Suggest as _};
+use crate::plan::nodes::rack_nvlink::RackNvlink;
+use crate::rules::pods::{Pod, Source};
+use crate::rules::{Check::Plain, Context, Coverage::*, Rule, kubernetes, manifests};
 use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
@@ -17,38 +18,22 @@ pub static RULE: Rule = Rule {
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    report
-        .extend(cx.workloads().filter_map(|(_, workload, pool)| unused_links(cx, workload, pool)));
-    let pools = cx.pools().map(|(_, pool)| pool).filter(|pool| has_channels(pool));
-    report_all(report, pools.map(|pool| check_nvlink(cx, pool)));
-    for (_, workload, pool) in cx.workloads().filter(|(.., pool)| has_channels(pool)) {
-        check_host_sharing(cx, workload, pool).for_each(|diagnostic| report.push(diagnostic));
+    for (_, pool) in cx.pools().filter(|(_, pool)| pool.gpu.as_ref().is_some_and(|gpu| gpu.imex)) {
+        let outside = pool.hosts.first().filter(|host| !cx.design.is_in_nvlink_rack(**host));
+        report.extend(outside.map(|host| not_joined(pool, cx.host(*host))));
     }
-}
 
-fn check_nvlink(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
-    let first = pool.hosts.first().filter(|host| !is_joined(cx.design, **host))?;
-    Some(not_joined(pool, cx.host(*first)))
-}
-
-fn check_host_sharing(
-    cx: &Context,
-    workload: &Workload,
-    pool: &Pool,
-) -> impl Iterator<Item = Diagnostic> {
-    let per_host = cx.first_host(pool).map_or(0, |host| host.system.gpus().count() as i64);
-    let parts = workload.parts().into_iter().filter(move |part| shares_hosts(part, per_host));
-    parts.map(move |part| shared_daemon(workload, &part, pool, per_host))
-}
-
-fn has_channels(pool: &Pool) -> bool {
-    pool.gpu.as_ref().is_some_and(|gpu| gpu.imex)
-}
-
-/// Whether the host is attached to a multi-node NVLink fabric.
-fn is_joined(design: &Design, host: HostId) -> bool {
-    let mut fabrics = design.fabrics.iter().filter(|fabric| fabric.joins_racks());
-    fabrics.any(|fabric| fabric.attach.iter().any(|port| port.host == host))
+    for pod in cx.pods().iter().filter(|pod| pod.gpus > 0) {
+        let per_host = cx.first_host(pod.pool).map_or(0, |host| host.system.gpus().count() as i64);
+        match RackNvlink::of(cx.design, pod.pool, pod.gang(cx), pod.gpus) {
+            RackNvlink::Absent => {}
+            RackNvlink::Channel if pod.gpus < per_host && pod.part().is_some() => {
+                report.push(pod.dated(shared_daemon(pod, per_host)));
+            }
+            RackNvlink::Channel => {}
+            nvlink => report.extend(without_channel(cx, pod, nvlink)),
+        }
+    }
 }
 
 fn not_joined(pool: &Pool, host: &Host) -> Diagnostic {
@@ -63,41 +48,53 @@ fn not_joined(pool: &Pool, host: &Host) -> Diagnostic {
     .or("attach the GPUs of a rack-scale system to `fabric … : nvlink { domain = rack }`")
 }
 
-/// Whether a multi-node workload uses only some of each node's GPUs.
-fn shares_hosts(part: &Workload, per_host: i64) -> bool {
-    part.nodes > 1 && part.gpus > 0 && part.gpus < per_host
-}
-
-fn shared_daemon(workload: &Workload, part: &Workload, pool: &Pool, per_host: i64) -> Diagnostic {
+fn shared_daemon(pod: &Pod, per_host: i64) -> Diagnostic {
     RULE.diagnostic(format!(
-        "workload `{}` requests only {} of {per_host} GPUs per node, so two jobs could share a \
-        node's IMEX daemon",
-        part.name, part.gpus
+        "{} requests only {} of {per_host} GPUs per node, so two jobs could share a node's IMEX \
+        daemon",
+        pod.subject(),
+        pod.gpus
     ))
-    .at(workload.at.field("gpus"), "less than a whole node")
-    .at(pool.at.field("gpu.imex"), "a node can be in only one IMEX domain at a time")
+    .at(pod.span("gpus"), "less than a whole node")
+    .at(pod.pool.at.field("gpu.imex"), "a node can be in only one IMEX domain at a time")
     .why("the daemons of the first domain stop when the second starts, and both jobs hang")
     .help(format!("set `gpus = {per_host}` and use fewer nodes"))
 }
 
-/// Reports multi-node NVLink that pods cannot use because IMEX is disabled.
-fn unused_links(cx: &Context, workload: &Workload, pool: &Pool) -> Option<Diagnostic> {
-    pool.gpu.as_ref().filter(|gpu| !gpu.imex && workload.nodes > 1 && workload.gpus > 0)?;
-    let (_, fabric) = cx.fabrics().find(|(_, fabric)| {
-        fabric.word() == FabricWord::Nvlink
-            && fabric.attach.iter().any(|port| Some(&port.host) == pool.hosts.first())
-    })?;
-    Some(
-        RULE.diagnostic_since(
-            "0.2.0",
-            pool.at.field("gpu"),
-            format!(
-                "pool `{}` does not enable IMEX, so its pods cannot use NVLink fabric `{}` between \
-                nodes",
-                pool.name, fabric.name
-            ),
-        )
-        .with_severity(Severity::Warning)
-        .suggest(pool.at.edit("gpu.imex", true)),
-    )
+fn without_channel(cx: &Context, pod: &Pod, nvlink: RackNvlink) -> Option<Diagnostic> {
+    const SWITCH: &str = "NCCL_MNNVL_ENABLE";
+    let (stated, is_generated) = match &pod.source {
+        Source::Generated(part) => {
+            (part.env.iter().find(|(name, _)| name == SWITCH).map(|(_, value)| &**value), true)
+        }
+        Source::Written(group) if group.spec().has("resourceClaims") => return None,
+        Source::Written(group) => {
+            let containers = group.pods.containers().0.iter();
+            let mut variables = containers.flat_map(|main| cx.environment(group.object, main));
+            (variables.find(|var| var.0 == SWITCH).map(|var| var.1), group.workload.is_completed())
+        }
+    };
+
+    let effect = match stated {
+        Some("0") => return None,
+        None if is_generated && nvlink == RackNvlink::Disabled => {
+            "does not use NVLink between hosts"
+        }
+        _ => "cannot start NCCL on hosts that NVLink joins",
+    };
+    let message = format!("{} has no IMEX channel, so it {effect}", pod.subject());
+    let diagnostic = RULE
+        .diagnostic_since("0.9.0", pod.pool.at.field("gpu"), message)
+        .at(pod.span("nodes"), "spans the trays of a rack")
+        .with_severity(Severity::Warning);
+
+    let pool = pod.pool;
+    let diagnostic = if pool.gpu.as_ref().is_some_and(|gpu| gpu.imex) {
+        diagnostic.help("request all GPUs of each node")
+    } else if cx.design.is_in_nvlink_rack(*pool.hosts.first()?) {
+        diagnostic.suggest(pool.at.edit("gpu.imex", true))
+    } else {
+        diagnostic.help("declare the trays in a rack-scale system, such as `gb200_nvl72`")
+    };
+    Some(diagnostic.or(format!("set `{SWITCH}=0`")))
 }

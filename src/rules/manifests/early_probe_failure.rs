@@ -2,6 +2,7 @@ use crate::k8s::manifests::Object;
 use crate::k8s::manifests::kinds;
 use crate::k8s::manifests::yaml::Node;
 use crate::language::design::Workload;
+use crate::plan::nodes::final_pod::most_gpus;
 use crate::rules::programs::has_gpus;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};
@@ -68,12 +69,14 @@ fn check_container(object: &Object, container: &Node) -> Option<Diagnostic> {
 }
 
 fn check_workload(workload: &Workload) -> Option<Diagnostic> {
-    let startup = workload
-        .startup
-        .filter(|timeout| timeout.whole() < 60 && workload.gpus > 0 && workload.is_served())?;
+    let startup = workload.startup.filter(|timeout| {
+        timeout.whole() < 60 && most_gpus(workload) > 0 && workload.is_served()
+    })?;
+
+    let is_plain = workload.slice.is_none() && workload.roles().is_empty();
     Some(
         RULE.diagnostic_since(
-            "0.2.0",
+            if is_plain { "0.2.0" } else { "0.9.0" },
             workload.at.field("startup"),
             format!("workload `{}` allows only {startup} to load its model", workload.name),
         )

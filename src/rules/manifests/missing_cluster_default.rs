@@ -243,7 +243,7 @@ fn check_runtime(cx: &Context, group: &ManifestPods) -> Option<Diagnostic> {
 fn check_dns_policy(cx: &Context, group: &ManifestPods) -> Option<Diagnostic> {
     let spec = Some(group.spec()).filter(|spec| {
         spec.is_on("hostNetwork")
-            && group.pods.pointer.is_some()
+            && (group.pods.pointer.is_some() || group.object.kind == "TrainJob")
             && ["", "ClusterFirst"].contains(&spec.str("dnsPolicy"))
     })?;
     let names_service = |container: &std::sync::Arc<Node>| {
@@ -251,14 +251,15 @@ fn check_dns_policy(cx: &Context, group: &ManifestPods) -> Option<Diagnostic> {
             || cx.environment(group.object, container).iter().any(|var| var.1.contains(".svc"))
     };
     let needs_dns = group.pods.together || group.pods.all_containers().any(names_service);
-    needs_dns.then(|| {
+    let found = needs_dns.then(|| {
         HOST_NETWORK_DNS
             .diagnostic(
                 spec.span_at("hostNetwork"),
                 format!("{} needs cluster DNS, but uses the node's resolver", group.object),
             )
             .help("set `dnsPolicy: ClusterFirstWithHostNet`")
-    })
+    });
+    if group.pods.pointer.is_none() { Some(found?.since("0.9.0")) } else { found }
 }
 
 /// A CPU or memory quota admits only containers that set the corresponding request or limit.

@@ -18,6 +18,7 @@ pub(super) mod single_numa_node;
 pub(super) mod too_many_numa_nodes;
 pub(super) mod uneven_numa;
 pub(super) mod unkeepable;
+pub(super) mod unpinned_cpus;
 pub(super) mod unwritten_firmware;
 
 use super::{Context, Rule};
@@ -44,6 +45,7 @@ pub static RULES: &[&Rule] = &[
     &little_host_memory::RULE,
     &unkeepable::RULE,
     &unwritten_firmware::RULE,
+    &unpinned_cpus::RULE,
 ];
 
 fn threads_per_core(cx: &Context, pool: &Pool) -> i64 {

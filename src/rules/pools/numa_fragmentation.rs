@@ -1,8 +1,9 @@
 use std::collections::BTreeSet;
 
-use crate::language::design::{Host, Manager, NumaPolicy, Pool, PoolId, Suggest as _, Workload};
-use crate::plan::nodes::{PodShape, Resources};
-use crate::rules::programs::is_gpu;
+use crate::language::design::{Host, Manager, Pool, PoolId, Suggest as _};
+use crate::plan::nodes::Resources;
+use crate::plan::simulate::topology_manager::is_strict;
+use crate::rules::pods::Pod;
 use crate::rules::{Calculation, Check::Computed, Context, OnManifests::*, Rule};
 use crate::support::base::compact::Order as _;
 use crate::support::base::{Diagnostic, Severity, Span};
@@ -14,14 +15,14 @@ pub static RULE: Rule = Rule {
     summary: "pod sizes fragment the resources of NUMA nodes",
     since: "0.1.0",
     check: Computed(calculate),
-    on_manifests: &[Projected],
+    on_manifests: &[AsPods],
     ..rule!("numa-fragmentation")
 };
 
 /// A pod's request for one resource, with its workload name, source location and total requests.
-struct PodSize<'a> {
+struct PodSize {
     amount: i64,
-    name: &'a str,
+    name: String,
     at: Span,
     needs: Resources,
 }
@@ -36,10 +37,7 @@ struct NumaNodes<'a> {
 }
 
 fn calculate(cx: &Context) -> Vec<Calculation> {
-    let strict = |pool: &Pool| {
-        matches!(pool.numa_policy, NumaPolicy::SingleNumaNode | NumaPolicy::Restricted)
-    };
-    let pools = cx.pools().filter(|(_, pool)| strict(pool));
+    let pools = cx.pools().filter(|(_, pool)| is_strict(pool.numa_policy));
     pools
         .flat_map(|(id, pool)| [calculate_gpus(cx, id, pool), calculate_cpus(cx, id, pool)])
         .flatten()
@@ -51,7 +49,7 @@ fn calculate_gpus(cx: &Context, id: PoolId, pool: &Pool) -> Option<Calculation> 
     let by_numa = cx.topology.graph(system)?.gpus_by_numa();
     let per_node = by_numa.values().min().map_or(0, |gpus| *gpus as i64);
     let nodes = NumaNodes { pool, resource: "GPUs", per_node, count: system.numa_nodes() };
-    nodes.calculation(cx, sizes(cx, id, "gpus", is_gpu))
+    nodes.calculation(cx, sizes(cx, id, "gpus", |pod| pod.gpus))
 }
 
 fn calculate_cpus(cx: &Context, id: PoolId, pool: &Pool) -> Option<Calculation> {
@@ -63,51 +61,26 @@ fn calculate_cpus(cx: &Context, id: PoolId, pool: &Pool) -> Option<Calculation> 
         per_node: allocatable_threads(pool, host) / count,
         count,
     };
-    nodes.calculation(cx, sizes(cx, id, "cpu", |name| name == "cpu"))
+    nodes.calculation(cx, sizes(cx, id, "cpu", |pod| pinned_cpus(cx, pod)))
 }
 
 fn allocatable_threads(pool: &Pool, host: &Host) -> i64 {
     host.system.threads() - pool.reserved_cores * host.system.threads_per_core()
 }
 
-/// Returns each pod's request for the resource that `field` sets.
-fn sizes<'a>(
-    cx: &Context<'a>,
-    pool: PoolId,
-    field: &str,
-    is_resource: impl Fn(&str) -> bool,
-) -> Vec<PodSize<'a>> {
-    let is_pinned =
-        |workload: &Workload| field != "cpu" || workload.cpu > 0 || !workload.roles().is_empty();
-    pods(cx, pool)
-        .filter(|(workload, _)| is_pinned(workload))
-        .map(|(workload, shape)| size(workload, shape, field, &is_resource))
-        .collect()
+fn pinned_cpus(cx: &Context, pod: &Pod) -> i64 {
+    let pinned = pod.containers(cx).into_iter().find(|containers| containers.can_be_pinned());
+    pinned.and_then(|containers| containers.aligned_together().remove("cpu")).unwrap_or(0) as i64
 }
 
-/// The pods of a pool, each with its workload.
-fn pods<'a>(cx: &Context<'a>, pool: PoolId) -> impl Iterator<Item = (&'a Workload, &'a PodShape)> {
-    let (design, nodes) = (cx.design, cx.nodes);
-    let workloads =
-        cx.workloads().filter(move |(_, workload, _)| design.pool_of(workload) == Some(pool));
-    workloads.flat_map(move |(id, workload, _)| {
-        nodes.pods[id].iter().map(move |shape| (workload, shape))
-    })
-}
-
-fn size<'a>(
-    workload: &'a Workload,
-    shape: &PodShape,
-    field: &str,
-    is_resource: impl Fn(&str) -> bool,
-) -> PodSize<'a> {
-    let requests = shape.requests.iter().filter(|(name, _)| is_resource(name));
-    PodSize {
-        amount: requests.map(|(_, amount)| *amount as i64).sum(),
-        name: &workload.name,
-        at: workload.at.field(field),
-        needs: shape.needs(),
+/// Each pod's request for the resource that `field` sets.
+fn sizes(cx: &Context, pool: PoolId, field: &str, amount: impl Fn(&Pod) -> i64) -> Vec<PodSize> {
+    let mut sizes = Vec::new();
+    for pod in cx.pods().iter().filter(|pod| pod.pool_id == pool) {
+        let (name, needs) = (pod.name().to_owned(), pod.shape.needs());
+        sizes.push(PodSize { amount: amount(pod), name, at: pod.span(field), needs });
     }
+    sizes
 }
 
 impl NumaNodes<'_> {
@@ -125,7 +98,7 @@ impl NumaNodes<'_> {
     }
 
     /// Sorts the sizes that fit on one NUMA node. Another rule reports larger pods.
-    fn fitting<'a>(&self, mut sizes: Vec<PodSize<'a>>) -> Vec<PodSize<'a>> {
+    fn fitting(&self, mut sizes: Vec<PodSize>) -> Vec<PodSize> {
         sizes.retain(|size| size.amount > 0 && size.amount <= self.per_node);
         sizes.order_by_key(|size| size.amount);
         sizes

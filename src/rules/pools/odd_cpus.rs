@@ -1,7 +1,8 @@
 use super::threads_per_core;
-use crate::language::design::{Manager, Pool, Suggest as _, Workload};
-use crate::plan::nodes::PodShape;
-use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
+use crate::language::design::{Manager, Suggest as _};
+use crate::plan::nodes::final_pod::containers::{Author, Container};
+use crate::rules::pods::Pod;
+use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::names::count_of;
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -11,70 +12,51 @@ pub static RULE: Rule = Rule {
     summary: "CPU request is not a whole number of cores, but the pool sets full_cores",
     since: "0.1.0",
     check: Plain(check),
-    on_manifests: &[Projected],
+    on_manifests: &[AsPods, AfterBlocks],
     ..rule!("odd-cpus")
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    for (id, workload, pool) in cx.workloads().filter(|(.., pool)| gives_whole_cores(pool)) {
-        let threads = threads_per_core(cx, pool);
-        for (index, shape) in cx.nodes.pods[id].iter().enumerate() {
-            report_all(report, [Pods { workload, index, shape, pool, threads }.check()]);
+    for pod in cx.pods() {
+        if pod.pool.cpu_manager == Manager::Static && pod.pool.full_cores {
+            report.extend(check_pod(cx, &pod));
         }
     }
 }
 
-fn gives_whole_cores(pool: &Pool) -> bool {
-    pool.cpu_manager == Manager::Static && pool.full_cores
+fn check_pod(cx: &Context, pod: &Pod) -> Option<Diagnostic> {
+    let threads = threads_per_core(cx, pod.pool);
+    for containers in pod.containers(cx) {
+        let mut odd = containers.pinned();
+        odd.retain(|(_, cpus)| cpus % threads != 0);
+
+        // The bundle's own containers only copy the request of the main one.
+        let largest =
+            odd.iter().max_by_key(|(found, cpus)| (found.author != Author::Bundle, *cpus));
+        if let Some((container, cpus)) = largest {
+            return Some(diagnostic(pod, container, *cpus, threads));
+        }
+    }
+    None
 }
 
-/// The identical pods of a workload or of one role.
-struct Pods<'a> {
-    workload: &'a Workload,
-    /// The index of the role.
-    index: usize,
-    shape: &'a PodShape,
-    pool: &'a Pool,
-    /// Threads per core.
-    threads: i64,
-}
+fn diagnostic(pod: &Pod, container: &Container, cpus: i64, threads: i64) -> Diagnostic {
+    let message = format!(
+        "{} requests {}, but pool `{}` allocates only whole cores of {threads} threads",
+        pod.subject_of(container),
+        count_of(cpus as usize, "CPU"),
+        pod.pool.name,
+    );
+    let in_block = if container.author == Author::Block { container.at } else { None };
+    let diagnostic = RULE
+        .diagnostic(message)
+        .at(in_block.unwrap_or(pod.span("cpu")), "requested here")
+        .at(pod.pool.at.field("cpu.manager"), "pins whole cores")
+        .why("the kubelet rejects the pod with SMTAlignmentError");
 
-impl Pods<'_> {
-    fn cpus(&self) -> i64 {
-        self.workload.roles().get(self.index).map_or(self.workload.cpu, |role| role.cpu)
-    }
-
-    fn check(&self) -> Option<Diagnostic> {
-        // The CPU Manager does not pin a pod that requests a fraction of a CPU.
-        let has_partial_core = self.cpus() % self.threads != 0 && self.shape.thousandths == 0;
-        has_partial_core.then(|| self.with_whole_cores(self.diagnostic()))
-    }
-
-    /// Returns the path of the field that sets the CPU request.
-    fn field(&self) -> String {
-        let role = self.workload.roles().get(self.index);
-        role.map_or("cpu".to_owned(), |role| format!("role.{}.cpu", role.name))
-    }
-
-    fn diagnostic(&self) -> Diagnostic {
-        RULE.diagnostic(self.message())
-            .at(self.workload.at.field(&self.field()), "requested here")
-            .at(self.pool.at.field("cpu.manager"), "pins whole cores")
-            .why("the kubelet rejects the pod with SMTAlignmentError")
-    }
-
-    fn message(&self) -> String {
-        format!(
-            "{} requests {}, but pool `{}` allocates only whole cores of {} threads",
-            self.workload.part_subject(&self.shape.name),
-            count_of(self.cpus() as usize, "CPU"),
-            self.pool.name,
-            self.threads
-        )
-    }
-
-    fn with_whole_cores(&self, diagnostic: Diagnostic) -> Diagnostic {
-        let rounded = self.cpus() + self.threads - self.cpus() % self.threads;
-        diagnostic.suggest(self.workload.at.edit(&self.field(), rounded))
+    let rounded = cpus + threads - cpus % threads;
+    match in_block {
+        Some(_) => diagnostic.since("0.6.0").help(format!("request {rounded} CPUs, or a fraction")),
+        None => diagnostic.suggest(pod.at().edit(&pod.path("cpu"), rounded)),
     }
 }

@@ -1,6 +1,7 @@
 use super::threads_per_core;
-use crate::language::design::{Manager, Pool, Suggest as _, Workload};
-use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
+use crate::language::design::{Manager, Suggest as _};
+use crate::rules::pods::Pod;
+use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::names::count_of;
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -11,41 +12,35 @@ pub static RULE: Rule = Rule {
     summary: "pod shares a physical CPU core with another pod",
     since: "0.1.0",
     check: Plain(check),
-    on_manifests: &[Projected],
+    on_manifests: &[AsPods, AfterBlocks],
     ..rule!("shared-cpu-core")
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    report_all(report, cx.workloads().map(|(_, workload, pool)| shared_core(cx, workload, pool)));
+    for pod in cx.pods() {
+        if pod.pool.cpu_manager == Manager::Static && !pod.pool.full_cores {
+            report.extend(shared_core(cx, &pod));
+        }
+    }
 }
 
-fn shared_core(cx: &Context, workload: &Workload, pool: &Pool) -> Option<Diagnostic> {
-    let threads = threads_per_core(cx, pool);
-    (divides_cores(pool) && has_partial_core(workload, threads))
-        .then(|| with_whole_cores(diagnostic(workload, pool, threads), workload))
-}
+fn shared_core(cx: &Context, pod: &Pod) -> Option<Diagnostic> {
+    let threads = threads_per_core(cx, pod.pool);
+    let containers = pod.containers(cx).into_iter().find(|pod| pod.can_be_pinned())?;
+    let cpus = containers.main()?.whole_cpus().filter(|cpus| cpus % threads != 0)?;
 
-fn divides_cores(pool: &Pool) -> bool {
-    pool.cpu_manager == Manager::Static && !pool.full_cores
-}
-
-fn has_partial_core(workload: &Workload, threads: i64) -> bool {
-    threads > 1 && workload.cpu % threads != 0 && workload.cpu_fraction == 0
-}
-
-fn diagnostic(workload: &Workload, pool: &Pool, threads: i64) -> Diagnostic {
+    let (subject, requested) = (pod.subject(), count_of(cpus as usize, "CPU"));
     let label = format!("each core has {threads} threads and can be shared");
-    RULE.diagnostic(format!(
-        "{} requests {}, so it gets only part of its last core",
-        workload.subject(),
-        count_of(workload.cpu as usize, "CPU")
-    ))
-    .at(workload.at.field("cpu"), "not a whole number of cores")
-    .at(pool.at.field("cpu.full_cores"), label)
-    .why("another pod gets the rest of the core, and the allocated CPUs no longer share one cache")
-}
-
-fn with_whole_cores(diagnostic: Diagnostic, workload: &Workload) -> Diagnostic {
-    let cpus = workload.cpu + 1;
-    diagnostic.suggest(workload.at.edit("cpu", cpus))
+    let diagnostic = RULE
+        .diagnostic(format!(
+            "{subject} requests {requested}, so it gets only part of its last core"
+        ))
+        .at(pod.span("cpu"), "not a whole number of cores")
+        .at(pod.pool.at.field("cpu.full_cores"), label)
+        .why(
+            "another pod gets the rest of the core, and the allocated CPUs no longer share one \
+            cache",
+        )
+        .suggest(pod.at().edit(&pod.path("cpu"), cpus + 1));
+    Some(pod.dated_with_roles(diagnostic))
 }

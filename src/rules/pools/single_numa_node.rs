@@ -1,14 +1,14 @@
+mod order;
+
 use std::collections::BTreeMap;
 
-use crate::k8s::manifests::pods::{Amounts, requests_of};
-use crate::language::design::{
-    HostId, Manager, NumaPolicy, NumaScope, Pool, Suggest as _, Workload, WorkloadWord,
-};
+use crate::language::design::{HostId, Manager, NumaPolicy, NumaScope, Pool, Suggest as _};
+use crate::plan::nodes::final_pod::containers::{Author, Containers};
 use crate::plan::nodes::resources::{format_amount, is_gpu};
 use crate::plan::nodes::{PodShape, Resources};
-use crate::plan::simulate::topology_manager::{Admission, Demand};
-use crate::rules::manifest_query::ManifestPods;
-use crate::rules::{Check::Plain, Context, Rule};
+use crate::plan::simulate::topology_manager::{Admission, Demand, is_strict};
+use crate::rules::pods::{Pod, Source};
+use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::compact::IntoMap as _;
 use crate::support::base::names::{count_of, list_of};
 use crate::support::base::{Diagnostic, Report, Severity, Span};
@@ -19,6 +19,7 @@ pub static RULE: Rule = Rule {
     summary: "kubelet's Topology Manager rejects the pod",
     since: "0.1.0",
     check: Plain(check),
+    on_manifests: &[AfterBlocks],
     explains: &[&super::numa_fragmentation::RULE],
     ..rule!("single-numa-node")
 };
@@ -29,75 +30,105 @@ struct Unit<'a> {
     shape: &'a PodShape,
     requests: Resources,
     is_guaranteed: bool,
+    /// The release that first checked such a unit, if that is later than the rule.
+    since: Option<&'static str>,
     /// Finds the line that requests a resource.
     span: Box<dyn Fn(&str) -> Span + 'a>,
 }
 
 fn check(cx: &Context, report: &mut Report) {
-    if !cx.pools().any(|(_, pool)| is_strict(pool)) {
+    let can_reject =
+        |pool: &Pool| is_strict(pool.numa_policy) || pool.memory_manager == Manager::Static;
+    if !cx.pools().any(|(_, pool)| can_reject(pool)) {
         return;
     }
 
-    for (id, workload, pool) in cx.workloads() {
-        if workload.word() == WorkloadWord::Manifest {
-            continue;
+    for pod in cx.pods().iter().filter(|pod| can_reject(pod.pool)) {
+        let variants = pod.containers(cx);
+        let mut found = Vec::new();
+        for containers in &variants {
+            found.extend(units(pod, containers).iter().filter_map(|unit| check_dated(cx, unit)));
+            found.extend(order::check(cx, pod, containers));
         }
-        let mut shapes = cx.nodes.pods[id].iter();
-        report.extend(
-            shapes.find_map(|shape| check_unit(cx, &generated_unit(workload, pool, shape))),
-        );
-    }
 
-    for group in cx.manifest_pods() {
-        let units = manifest_units(cx, &group);
-        let Some(diagnostic) = units.iter().find_map(|unit| check_unit(cx, unit)) else { continue };
-        report.push(match diagnostic.since {
-            Some(_) => diagnostic,
-            None => diagnostic.since("0.2.0"),
-        });
+        // An error says that no pod starts, which matters more than that some do not.
+        let first_error = found.iter().position(|found| found.severity == Severity::Error);
+        report.extend(found.into_iter().nth(first_error.unwrap_or(0)));
     }
 }
 
-fn generated_unit<'a>(workload: &'a Workload, pool: &Pool, shape: &'a PodShape) -> Unit<'a> {
-    // The CPU Manager aligns only whole CPUs.
-    let mut requests = shape.requests.clone();
-    requests.retain(|name, _| name != "cpu" || shape.thousandths == 0);
-
-    let span = |resource: &str| {
-        let field = resource.split('-').next().filter(|_| !resource.contains('/'));
-        workload.at.field(field.unwrap_or(if is_gpu(resource) { "gpus" } else { "rdma" }))
+/// One unit for the pod or one per container, as the scope of the pool says.
+fn units<'a>(pod: &'a Pod, containers: &Containers) -> Vec<Unit<'a>> {
+    let unit = |subject, requests, in_block: Option<Span>, since| Unit {
+        subject,
+        shape: pod.shape,
+        requests,
+        is_guaranteed: containers.can_be_pinned(),
+        since,
+        span: Box::new(move |resource| in_block.unwrap_or_else(|| request_span(pod, resource))),
     };
+    let of_source = pod.part().is_none().then_some("0.2.0");
 
-    // Generated pods have a CPU limit only if the pool pins CPUs.
-    let is_guaranteed = pool.cpu_manager == Manager::Static && !workload.can_burst();
-    let subject = workload.part_subject(&shape.name);
-    Unit { subject, shape, requests, is_guaranteed, span: Box::new(span) }
-}
+    if pod.pool.numa_scope == NumaScope::Pod {
+        let together = containers.aligned_together();
+        if containers.all.iter().all(|container| container.request("cpu") % 1000 == 0) {
+            return vec![unit(pod.subject(), together, None, of_source)];
+        }
 
-/// One unit for the pod or one per container, as the scope of the pools says.
-fn manifest_units<'a>(cx: &Context, group: &'a ManifestPods) -> Vec<Unit<'a>> {
-    let all: Vec<Amounts> = if group.pools(cx).all(|pool| pool.numa_scope == NumaScope::Pod) {
-        vec![group.pods.requests()]
-    } else {
-        group.pods.all_containers().map(requests_of).collect()
-    };
+        // Older releases aligned no CPUs if any container requested a fraction.
+        let mut without_cpus = together.clone();
+        without_cpus.remove("cpu");
+        return vec![
+            unit(pod.subject(), without_cpus, None, of_source),
+            unit(pod.subject(), together, None, Some("0.9.0")),
+        ];
+    }
 
     let mut units = Vec::new();
-    for mut amounts in all {
-        amounts.retain(|name, thousandths| name != "cpu" || *thousandths % 1000 == 0);
-        units.push(Unit {
-            subject: group.object.to_string(),
-            shape: group.shape,
-            requests: amounts.into_iter().map(|(name, amount)| (name, amount / 1000)).into_map(),
-            is_guaranteed: group.pods.are_guaranteed(),
-            span: Box::new(|resource| group.pods.asked_at(|name| name == resource)),
-        });
+    for container in &containers.all {
+        let (subject, requests) = (pod.subject_of(container), container.aligned());
+        match container.author {
+            Author::Fields | Author::Manifest => {
+                units.push(unit(subject, requests, None, of_source))
+            }
+            Author::Block => units.push(unit(subject, requests, container.at, Some("0.6.0"))),
+            // These are small, or as large as the main container.
+            Author::Bundle | Author::Operator => {}
+        }
     }
     units
 }
 
-fn is_strict(pool: &Pool) -> bool {
-    matches!(pool.numa_policy, NumaPolicy::Restricted | NumaPolicy::SingleNumaNode)
+fn request_span(pod: &Pod, resource: &str) -> Span {
+    if let Source::Written(group) = &pod.source {
+        return group.pods.asked_at(|name| name == resource);
+    }
+
+    match resource.split('-').next() {
+        _ if is_gpu(resource) => pod.span("gpus"),
+        Some(field) if !resource.contains('/') => pod.span(field),
+        _ => pod.span("rdma"),
+    }
+}
+
+fn check_dated(cx: &Context, unit: &Unit) -> Option<Diagnostic> {
+    let diagnostic = check_unit(cx, unit)?;
+    Some(Diagnostic { since: diagnostic.since.max(unit.since), ..diagnostic })
+}
+
+/// The most of the pods that the scheduler places on one node, and that node.
+fn fullest_host(shape: &PodShape) -> Option<(usize, HostId)> {
+    let mut hosts = shape.placed.clone();
+    hosts.sort_unstable();
+    hosts.chunk_by(|a, b| a == b).map(|run| (run.len(), run[0])).max()
+}
+
+/// One host of each shape that can run the pods.
+fn sample_hosts(cx: &Context, shape: &PodShape) -> Vec<HostId> {
+    let hosts = shape.candidates.iter();
+    let samples: BTreeMap<_, _> =
+        hosts.map(|host| (cx.nodes.shape_of_host[*host], *host)).into_map();
+    samples.into_values().collect()
 }
 
 fn admission<'a>(cx: &Context<'a>, unit: &Unit, host: HostId) -> Option<(&'a Pool, Admission)> {
@@ -110,11 +141,8 @@ fn admission<'a>(cx: &Context<'a>, unit: &Unit, host: HostId) -> Option<(&'a Poo
 }
 
 fn check_unit(cx: &Context, unit: &Unit) -> Option<Diagnostic> {
-    let hosts = unit.shape.candidates.iter();
-    let samples: BTreeMap<_, _> =
-        hosts.map(|host| (cx.nodes.shape_of_host[*host], *host)).into_map();
-    let all: Vec<_> =
-        samples.values().map(|host| admission(cx, unit, *host)).collect::<Option<_>>()?;
+    let samples = sample_hosts(cx, unit.shape).into_iter();
+    let all: Vec<_> = samples.map(|host| admission(cx, unit, host)).collect::<Option<_>>()?;
     match all.first()? {
         (pool, first) if all.iter().all(|(_, admission)| admission.admitted(1) == 0) => {
             Some(rejected(unit, pool, first))
@@ -208,8 +236,7 @@ fn needs_different_nodes(unit: &Unit, pool: &Pool, admission: &Admission) -> Dia
 
 /// Reports a node on which the scheduler, which ignores NUMA nodes, can place too many of the pods.
 fn crowded(cx: &Context, unit: &Unit) -> Option<Diagnostic> {
-    let runs = unit.shape.placed.chunk_by(|a, b| a == b);
-    let (wanted, host) = runs.map(|run| (run.len(), run[0])).max()?;
+    let (wanted, host) = fullest_host(unit.shape)?;
     let (pool, admission) = admission(cx, unit, host)?;
     let admitted = Some(admission.admitted(wanted)).filter(|count| *count < wanted)?;
     let message = format!(
@@ -219,8 +246,11 @@ fn crowded(cx: &Context, unit: &Unit) -> Option<Diagnostic> {
         cx.host(host).name
     );
     let diagnostic = RULE.diagnostic(message).at((unit.span)("cpu"), "requested here");
+
+    // Older releases did not count the pods that are spread over several hosts.
+    let since = if unit.shape.placed.is_sorted() { "0.3.0" } else { "0.9.0" };
     Some(
-        with_policy(diagnostic.with_severity(Severity::Warning).since("0.3.0"), pool)
+        with_policy(diagnostic.with_severity(Severity::Warning).since(since), pool)
             .why("the kubelet rejects the other pods with TopologyAffinityError"),
     )
 }

@@ -1,6 +1,6 @@
-use crate::language::design::{Host, NumaPolicy, Pool, Workload, WorkloadId};
-use crate::rules::programs::gpus;
-use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
+use crate::language::design::{Host, NumaPolicy};
+use crate::rules::pods::Pod;
+use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
@@ -9,19 +9,19 @@ pub static RULE: Rule = Rule {
     summary: "GPUs are distributed unevenly across NUMA nodes",
     since: "0.1.0",
     check: Plain(check),
-    on_manifests: &[Projected],
+    on_manifests: &[AsPods],
     ..rule!("uneven-numa")
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    report_all(report, cx.workloads().map(|(id, workload, pool)| uneven(cx, id, workload, pool)));
-}
-
-fn uneven(cx: &Context, id: WorkloadId, workload: &Workload, pool: &Pool) -> Option<Diagnostic> {
-    let host = cx.first_host(pool).filter(|_| pool.numa_policy != NumaPolicy::None)?;
-    let nodes = gpus_of_nodes(cx, host)?;
-    let mut requested = cx.nodes.pods[id].iter().map(gpus);
-    Some(diagnostic(workload, pool, host, requested.find(|gpus| *gpus > max_gpus(&nodes))?, &nodes))
+    for pod in cx.pods().iter().filter(|pod| pod.pool.numa_policy != NumaPolicy::None) {
+        if let Some(host) = cx.first_host(pod.pool)
+            && let Some(nodes) = gpus_of_nodes(cx, host)
+            && pod.gpus > max_gpus(&nodes)
+        {
+            report.push(diagnostic(pod, host, &nodes));
+        }
+    }
 }
 
 /// Returns the GPU count of each NUMA node, if the counts differ.
@@ -30,25 +30,20 @@ fn gpus_of_nodes(cx: &Context, host: &Host) -> Option<Vec<usize>> {
     nodes.windows(2).any(|pair| pair[0] != pair[1]).then_some(nodes)
 }
 
-fn max_gpus(nodes: &[usize]) -> i128 {
-    nodes.iter().max().copied().unwrap_or(0) as i128
+fn max_gpus(nodes: &[usize]) -> i64 {
+    nodes.iter().max().copied().unwrap_or(0) as i64
 }
 
-fn diagnostic(
-    workload: &Workload,
-    pool: &Pool,
-    host: &Host,
-    gpus: i128,
-    nodes: &[usize],
-) -> Diagnostic {
+fn diagnostic(pod: &Pod, host: &Host, nodes: &[usize]) -> Diagnostic {
+    let (pool, gpus) = (pod.pool, pod.gpus);
     let counts: Vec<String> = nodes.iter().map(usize::to_string).collect();
     RULE.diagnostic(format!(
         "{} requests {gpus} GPUs, but the NUMA nodes of system `{}` have {} GPUs",
-        workload.subject(),
+        pod.subject(),
         host.system.title,
         counts.join(" and ")
     ))
-    .at(workload.at.set("gpus").unwrap_or(workload.at.head), "spans multiple NUMA nodes")
+    .at(pod.span("gpus"), "spans multiple NUMA nodes")
     .at(pool.at.field("numa.policy"), "ignores the GPU count of each NUMA node")
     .why("the pod may get its CPUs from the NUMA node with the fewest GPUs")
     .help(format!(

@@ -4,7 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::language::design::{Preemption, Queue, QueueId, Workload};
+use crate::language::design::{Preemption, Queue, QueueId};
+use crate::rules::pods::Pod;
+
 use crate::plan::nodes::queues::Share;
 use crate::plan::nodes::resources::is_gpu;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, workloads};
@@ -19,29 +21,27 @@ pub static RULE: Rule = Rule {
     since: "0.1.0",
     check: Plain(check),
     explains: &[&workloads::insufficient_capacity::RULE],
-    on_manifests: &[Projected, SharedCapacity],
+    on_manifests: &[AsPods, SharedCapacity],
     ..rule!("quota-held-by-services")
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    let mut by_quota: BTreeMap<(QueueId, usize), (Share, Vec<&Workload>)> = BTreeMap::new();
-    for (_, workload, _) in cx.workloads() {
-        let Some((queue, pool)) = workload.queue.zip(cx.design.pool_of(workload)) else { continue };
-        if let Some(quota) = cx.nodes.admission.quotas.in_pool(queue, pool) {
-            by_quota
-                .entry((queue, quota.flavor))
-                .or_insert((quota.share, Vec::new()))
-                .1
-                .push(workload);
+    let pods = cx.pods();
+    let mut by_quota: BTreeMap<(QueueId, usize), (Share, Vec<User>)> = BTreeMap::new();
+    for roles in pods.chunk_by(|a, b| a.part().is_some() && std::ptr::eq(a.workload, b.workload)) {
+        let Some(queue) = roles[0].queue(cx) else { continue };
+        if let Some(quota) = cx.nodes.admission.quotas.in_pool(queue, roles[0].pool_id) {
+            let (_, users) = by_quota.entry((queue, quota.flavor)).or_insert((quota.share, vec![]));
+            users.push(User::of(roles));
         }
     }
-    for ((id, _), (share, workloads)) in by_quota {
+
+    for ((id, _), (share, users)) in by_quota {
         let queue = &cx.design.queues[id];
         if queue.gpus.is_some() {
-            let mut held =
-                HeldQuota::new(queue, share.gpus + share.borrow, workloads.iter().copied());
+            let mut held = HeldQuota::new(queue, share.gpus + share.borrow, &users);
             held.is_whole_pool = held.limit >= gpus_in_pools(cx, queue);
-            held.check(workloads.into_iter(), report);
+            held.check(&users, report);
         }
     }
 }
@@ -53,18 +53,27 @@ fn gpus_in_pools(cx: &Context, queue: &Queue) -> i64 {
     resources.filter(|(name, _)| is_gpu(name)).map(|(_, count)| *count as i64).sum()
 }
 
-/// Counts the GPUs that a service uses at its minimum replica count.
-fn held_gpus(service: &Workload) -> i64 {
-    service.parts().iter().map(|part| gpus(part).saturating_mul(min_replicas(part))).sum()
+/// A workload with all its roles, or one template of a manifest.
+struct User<'a> {
+    first: &'a Pod<'a>,
+    is_service: bool,
+    /// The GPUs that a service uses at its fewest replicas, or that a job needs to start.
+    quota: i64,
 }
 
-/// GPUs of one replica.
-fn gpus(part: &Workload) -> i64 {
-    part.nodes.saturating_mul(part.gpus)
-}
+impl<'a> User<'a> {
+    fn of(roles: &'a [Pod<'a>]) -> Self {
+        let mut gpus: i64 = 0;
+        for pod in roles {
+            let pods = pod.nodes.saturating_mul(pod.lasting_replicas().unwrap_or(1));
+            gpus = gpus.saturating_add(pods.saturating_mul(pod.gpus));
+        }
+        Self { first: &roles[0], is_service: roles[0].lasting_replicas().is_some(), quota: gpus }
+    }
 
-fn min_replicas(part: &Workload) -> i64 {
-    part.autoscale().first().map_or(part.replicas, |scale| scale.min)
+    fn priority(&self) -> i64 {
+        self.first.workload.priority
+    }
 }
 
 /// The part of a queue's quota that services use. Services never finish, so jobs cannot use it.
@@ -75,17 +84,16 @@ struct HeldQuota<'a> {
     /// Whether the limit already includes every GPU of the queue's pools.
     is_whole_pool: bool,
     taken: i64,
-    services: Vec<&'a Workload>,
+    services: Vec<&'a User<'a>>,
 }
 
 impl<'a> HeldQuota<'a> {
     /// Sums the GPUs of a queue's services. Stops at the first service that exceeds the limit,
     /// which the diagnostic then points to.
-    fn new(queue: &'a Queue, limit: i64, workloads: impl Iterator<Item = &'a Workload>) -> Self {
+    fn new(queue: &'a Queue, limit: i64, users: &'a [User<'a>]) -> Self {
         let mut all = Self { queue, limit, is_whole_pool: false, taken: 0, services: Vec::new() };
-        for service in workloads.filter(|workload| workload.is_served() && held_gpus(workload) > 0)
-        {
-            all.taken += held_gpus(service);
+        for service in users.iter().filter(|user| user.is_service && user.quota > 0) {
+            all.taken += service.quota;
             all.services.push(service);
             if all.taken > limit {
                 break;
@@ -94,10 +102,11 @@ impl<'a> HeldQuota<'a> {
         all
     }
 
-    fn check(&self, jobs: impl Iterator<Item = &'a Workload>, report: &mut Report) {
+    fn check(&self, jobs: &[User], report: &mut Report) {
         match self.services_exceed_quota() {
             Some(diagnostic) => report.push(diagnostic),
             None => jobs
+                .iter()
                 .filter(|job| self.blocks(job))
                 .for_each(|job| report.push(self.job_without_quota(job))),
         }
@@ -115,25 +124,25 @@ impl<'a> HeldQuota<'a> {
 
     /// Whether the services prevent a job from ever starting. Another rule reports jobs that exceed
     /// the whole quota.
-    fn blocks(&self, job: &Workload) -> bool {
-        if job.is_served() || self.services.is_empty() {
+    fn blocks(&self, job: &User) -> bool {
+        if job.is_service || self.services.is_empty() {
             return false;
         }
-        let needed = gang_gpus(job);
+        let needed = job.quota;
         (self.limit - self.taken < needed && needed <= self.limit) && !self.is_preempted_by(job)
     }
 
     /// Whether the job can preempt a service with a lower priority.
-    fn is_preempted_by(&self, job: &Workload) -> bool {
+    fn is_preempted_by(&self, job: &User) -> bool {
         self.queue.preemption != Preemption::Never
-            && self.services.iter().any(|service| service.priority < job.priority)
+            && self.services.iter().any(|service| service.priority() < job.priority())
     }
 
-    fn job_without_quota(&self, job: &Workload) -> Diagnostic {
+    fn job_without_quota(&self, job: &User) -> Diagnostic {
         let message = format!(
             "{} needs a GPU quota of {}, but services in queue `{}` leave only {} of {} free",
-            job.subject(),
-            grouped(gang_gpus(job).into()),
+            job.first.subject(),
+            grouped(job.quota.into()),
             self.queue.name,
             grouped((self.limit - self.taken).into()),
             grouped(self.limit.into())
@@ -141,11 +150,11 @@ impl<'a> HeldQuota<'a> {
         self.diagnostic(job, message)
     }
 
-    fn diagnostic(&self, requester: &Workload, message: String) -> Diagnostic {
+    fn diagnostic(&self, requester: &User, message: String) -> Diagnostic {
         let limit = count_of(self.limit as usize, "GPU");
         let diagnostic = RULE
             .diagnostic(message)
-            .at(requester.at.head, "exceeds the remaining quota")
+            .at(requester.first.at().head, "exceeds the remaining quota")
             .at(self.queue.at.field("gpus"), format!("{limit}, including borrowed GPUs"))
             .why("services never finish, so workloads that wait for their quota are never admitted")
             .help(match self.is_whole_pool {
@@ -154,18 +163,18 @@ impl<'a> HeldQuota<'a> {
                 }
                 false => "move the services to a separate queue, or increase the quota",
             });
+        let users = self.services.iter().copied().chain([requester]);
+        let diagnostic = users.fold(diagnostic, |diagnostic, user| user.first.dated(diagnostic));
         self.label_services(diagnostic, requester)
     }
 
-    fn label_services(&self, diagnostic: Diagnostic, requester: &Workload) -> Diagnostic {
-        let others = self.services.iter().filter(|service| !std::ptr::eq(**service, requester));
+    fn label_services(&self, diagnostic: Diagnostic, requester: &User) -> Diagnostic {
+        let others = self
+            .services
+            .iter()
+            .filter(|service| !std::ptr::eq(service.first.shape, requester.first.shape));
         others.take(3).fold(diagnostic, |diagnostic, service| {
-            diagnostic.at(service.at.head, format!("uses {} of the quota", held_gpus(service)))
+            diagnostic.at(service.first.at().head, format!("uses {} of the quota", service.quota))
         })
     }
-}
-
-/// Counts the GPUs that a job needs to start as a gang.
-fn gang_gpus(job: &Workload) -> i64 {
-    job.parts().first().map_or(0, |part| gpus(part))
 }

@@ -1,8 +1,9 @@
 use std::collections::BTreeMap;
 
-use crate::language::design::{Component, Pool};
+use crate::language::design::{Component, Defaults, Pool, Workload};
 use crate::plan::nodes::resources::rail_ports;
 use crate::plan::simulate::collectives;
+use crate::plan::simulate::fabric_variables::{self, FabricVariable, Library, Setting};
 use crate::plan::topology::host::Path;
 use crate::rules::programs::{Program, Variable};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
@@ -21,13 +22,8 @@ pub static RULE: Rule = Rule {
 };
 
 /// Explains why a variable's value conflicts with the design, or returns `None` if it is
-/// compatible. `derived` is the value that the bundle sets, if any.
-fn conflict_reason(
-    name: &str,
-    value: &str,
-    derived: Option<&str>,
-    rail_only: bool,
-) -> Option<&'static str> {
+/// compatible.
+fn conflict_reason(name: &str, value: &str, rail_only: bool) -> Option<&'static str> {
     let on = |value: &str| matches!(value, "1" | "true" | "TRUE");
     match name {
         "NCCL_IB_DISABLE" if on(value) => Some(
@@ -46,17 +42,6 @@ fn conflict_reason(
         "NCCL_CROSS_NIC" if rail_only && value != "0" => Some(
             "the rails of this fabric are not interconnected, so cross-rail connections time out \
             (ibv_modify_qp)",
-        ),
-        "NCCL_IB_GID_INDEX" => Some(
-            "the GID table differs between host and pod, and link-local or RoCE v1 GIDs are not \
-            routable (error 12, vendor error 129)",
-        ),
-        "NCCL_IB_TC" if derived.is_some_and(|derived| derived != value) => Some(
-            "the switches expect a different traffic class, so RDMA traffic uses a lossy queue",
-        ),
-        "NCCL_SOCKET_IFNAME" | "GLOO_SOCKET_IFNAME" if !selects_pod_network(name, value) => Some(
-            "host interface names do not exist in a pod; the pod network is `eth0`, and rails \
-            start at `net1`",
         ),
         _ => None,
     }
@@ -89,11 +74,33 @@ fn check(cx: &Context, report: &mut Report) {
             let variables = program.env.iter().filter(|var| !is_named(var.0));
             report_all(report, variables.map(|var| derived.check(cx, &program, var)));
         }
+        report.extend(lossy_nvshmem(cx, &program));
     }
 }
 
+/// Older defaults set the traffic class only for NCCL.
+fn lossy_nvshmem(cx: &Context, program: &Program) -> Option<Diagnostic> {
+    const CLASS: &str = "NVSHMEM_IB_TRAFFIC_CLASS";
+    let is_generated = cx.design.lock.has(Defaults::VARIABLES_OF_ALL_LIBRARIES);
+    let uses_nvshmem = ["deepep", "nvshmem"].iter().any(|text| program.command.mentions(text))
+        || program.env.iter().any(|var| var.0.starts_with("NVSHMEM_") || var.1.contains("deepep"));
+    if is_generated || !uses_nvshmem || program.variable(CLASS).is_some() {
+        return None;
+    }
+
+    let class = collectives::traffic_class(cx.design, program.pool)?;
+    let message = format!("NVSHMEM in {} sends its traffic in a lossy class", program.name);
+    Some(
+        RULE.diagnostic_since("0.9.0", program.command_span()?, message)
+            .with_severity(Severity::Warning)
+            .help(format!("set `{CLASS}={class}`, or run `aic lock --defaults`")),
+    )
+}
+
 fn uses_host_network(program: &Program) -> bool {
-    program.pods.is_some_and(|pods| pods.node.is_on("spec.hostNetwork"))
+    let of_role = program.role.and_then(|role| role.pod.as_ref()?.get("hostNetwork")?.as_bool());
+    of_role.unwrap_or(program.workload.is_some_and(Workload::uses_host_network))
+        || program.pods.is_some_and(|pods| pods.node.is_on("spec.hostNetwork"))
 }
 
 /// A pod without secondary networks has only `eth0` and `lo`, regardless of the host's interfaces.
@@ -143,22 +150,76 @@ impl DerivedEnv {
     ) -> Option<Diagnostic> {
         let derived = self.variables.get(*name).map(String::as_str);
         let (pool, host) = (program.pool, *program.pool.hosts.first()?);
+        let of_fabric = fabric_variables::named(name);
         let why = match *name {
             "NCCL_IB_HCA" => super::device_list::conflict(cx, pool, host, value)?,
             GDR_LEVEL => gpudirect_conflict(cx, pool, value)?,
-            // Only the owner of the pods' networks knows their GID tables.
-            "NCCL_IB_GID_INDEX"
-                if pool.rdma.is_none()
-                    && cx.design.cluster.supplier(Component::Kubernetes).is_owner() =>
-            {
-                return None;
-            }
-            _ => conflict_reason(name, value, derived, self.rail_only)?.into(),
+            _ => match of_fabric {
+                Some(variable) => self.setting_conflict(cx, pool, variable, value)?.into(),
+                None => conflict_reason(name, value, self.rail_only)?.into(),
+            },
         };
 
         let variable = format!("`{name}={value}` in {}", program.name);
         let diagnostic = conflict(cx, &variable, *at, pool).why(why).help(help_text(derived));
-        Some(if *name == GDR_LEVEL { diagnostic.since("0.6.0") } else { diagnostic })
+        let is_new = of_fabric.is_some_and(|variable| {
+            matches!(variable.library, Library::Ucx | Library::Nvshmem)
+                || variable.setting == Setting::PartitionIndex
+        });
+        Some(match *name {
+            GDR_LEVEL => diagnostic.since("0.6.0"),
+            _ if is_new => diagnostic.since("0.9.0"),
+            _ => diagnostic,
+        })
+    }
+
+    /// Compares what a value means to its library with the fabric.
+    fn setting_conflict(
+        &self,
+        cx: &Context,
+        pool: &Pool,
+        variable: &FabricVariable,
+        value: &str,
+    ) -> Option<&'static str> {
+        let derived = |name: &str| self.variables.get(name)?.parse::<i64>().ok();
+        let number = variable.number(value);
+
+        let (conflicts, reason) = match variable.setting {
+            // The two lowest bits are for ECN.
+            Setting::TrafficClass => (
+                number? >> 2 != derived("NCCL_IB_TC")? >> 2,
+                "the switches expect a different traffic class, so RDMA traffic uses a lossy queue",
+            ),
+            // Only the owner of the pods' networks knows their GID tables.
+            Setting::GidIndex => (
+                number.is_some()
+                    && (pool.rdma.is_some()
+                        || !cx.design.cluster.supplier(Component::Kubernetes).is_owner()),
+                "the GID table differs between host and pod, and link-local or RoCE v1 GIDs are \
+                not routable (error 12, vendor error 129)",
+            ),
+            Setting::PartitionIndex => (
+                number? != derived(variable.name)?,
+                "this is a position in the port's table, where the pods' partition has another one",
+            ),
+            Setting::PartitionKey => {
+                let fabrics = pool.rdma.iter().flat_map(|rdma| &rdma.fabrics);
+                let keys = Vec::from_iter(fabrics.flat_map(|id| cx.design.partitions(*id)));
+                let is_known = keys.iter().any(|(_, key)| Some(*key & 0x7fff) == number);
+                (
+                    number.is_some() && !keys.is_empty() && !is_known,
+                    "the fabric has no such partition",
+                )
+            }
+            Setting::Interface => (
+                !selects_pod_network(variable.name, value),
+                "host interface names do not exist in a pod; the pod network is `eth0`, and rails \
+                start at `net1`",
+            ),
+            // AIC0807 checks it.
+            Setting::WithoutRackNvlink(_) => return None,
+        };
+        conflicts.then_some(reason)
     }
 }
 

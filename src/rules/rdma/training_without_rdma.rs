@@ -1,4 +1,5 @@
 use crate::language::design::{Fabric, HostId, Pool, Suggest as _, Workload};
+use crate::plan::nodes::final_pod::requested_gpus;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -35,11 +36,12 @@ fn over_tcp(cx: &Context, workload: &Workload, pool: &Pool) -> Option<Diagnostic
     }
 
     let (_, fabric) = cx.fabrics().find(|(_, fabric)| is_training_fabric(fabric, pool))?;
-    Some(diagnostic(workload, &part, pool, fabric))
+    let found = diagnostic(workload, &part, pool, fabric);
+    Some(if part.slice.is_some() { found.since("0.9.0") } else { found })
 }
 
 fn is_without_rdma(part: &Workload) -> bool {
-    part.nodes > 1 && part.gpus > 0 && !part.rdma
+    part.nodes > 1 && requested_gpus(part) > 0 && !part.rdma
 }
 
 /// Whether this is the pool's training fabric, to which each host connects multiple ports.

@@ -1,4 +1,5 @@
 use crate::language::design::{Checkpoint, Suggest as _, Workload};
+use crate::plan::nodes::final_pod::requested_gpus;
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
 use crate::support::base::quantity::to_f64;
 use crate::support::base::{Diagnostic, Quantity, Severity};
@@ -40,7 +41,7 @@ struct Checkpoints<'a> {
 
 impl<'a> Checkpoints<'a> {
     fn new(cx: &Context, workload: &'a Workload, checkpoint: &'a Checkpoint) -> Option<Self> {
-        let gpus = workload.nodes.saturating_mul(workload.gpus) as f64;
+        let gpus = workload.nodes.saturating_mul(requested_gpus(workload)) as f64;
         let limit = cx.topology.intact(cx.design).checkpoint_path(workload)?.write()?;
         // The best interval depends on the real write time, not on a lower bound.
         let rate = gbs(Some(limit.rate).filter(|_| gpus > 0.0 && !limit.is_partial)?);

@@ -133,9 +133,7 @@ fn engine_option(program: &Program, engine: Engine, at: Span) -> Option<Diagnost
     let lacks = |names| command.options(names).next().is_none();
     let mut scales = program.workload.into_iter().flat_map(|workload| workload.autoscale());
     let scales = scales.any(|scale| scale.metric != Metric::GpuUtilisation);
-    let (gpus, nodes) = program
-        .workload
-        .map_or((program.gpus, program.gang.unwrap_or(1)), |w| (w.gpus.into(), w.nodes.into()));
+    let (gpus, nodes) = (program.gpus, program.gang.unwrap_or(1));
     let (_, option, effect) = [
         (
             gpus > 1 && [Engine::TENSOR, Engine::PIPELINE, Engine::DATA].into_iter().all(lacks),
@@ -276,7 +274,10 @@ fn offload(program: &Program, at: Span) -> Option<Diagnostic> {
     let option = program.command.options(&["--kv-offloading-size"]).last();
     let size = in_config.or_else(|| Some(option?.0.parse::<f64>().ok()? * GIB))?;
     let (shm, memory) = match (program.workload, program.container, program.pods) {
-        (Some(own), ..) => (own.shm.map(|shm| shm.whole()), Some(own.memory.whole())),
+        (Some(own), ..) => (
+            own.shm.map(|shm| shm.whole()),
+            program.shape.and_then(|shape| shape.requests.get("memory").copied()),
+        ),
         (_, Some(own), Some(pods)) => {
             let mount =
                 own.all("volumeMounts.*").find(|mount| mount.str("mountPath") == "/dev/shm");

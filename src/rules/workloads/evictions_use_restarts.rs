@@ -16,7 +16,7 @@ fn check(cx: &Context, report: &mut Report) {
         let (Some(training), Some(shape)) = (workload.training(), cx.nodes.pods[id].first()) else {
             continue;
         };
-        if shape.controller.job_kind().ignores_evictions {
+        if shape.controller.job_kind().ignores_evictions || cx.design.runs_once(workload) {
             continue;
         }
 

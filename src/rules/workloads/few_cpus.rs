@@ -1,4 +1,4 @@
-use crate::language::design::{Workload, WorkloadWord};
+use crate::rules::pods::Pod;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::names::count_of;
 use crate::support::base::{Diagnostic, Report, Severity};
@@ -15,25 +15,23 @@ pub static RULE: Rule = Rule {
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    for (_, workload, _) in
-        cx.workloads().filter(|(_, own, _)| own.word() != WorkloadWord::Manifest)
-    {
-        report.extend(workload.parts().iter().find_map(|part| check_part(part)));
-    }
+    report.extend(cx.generated_pods().iter().filter_map(check_pod));
 }
 
-fn check_part(part: &Workload) -> Option<Diagnostic> {
+fn check_pod(pod: &Pod) -> Option<Diagnostic> {
     // Each GPU has a process, which a training job feeds with at least one data loader.
-    let needed = part.gpus.saturating_mul(if part.is_training() { 2 } else { 1 });
-    (part.gpus > 1 && part.cpu < needed).then(|| {
-        let message = format!(
-            "workload `{}` requests fewer than {needed} CPUs for the {} of each pod",
-            part.name,
-            count_of(part.gpus as usize, "GPU")
-        );
-        RULE.diagnostic(message)
-            .at(part.at.field("cpu"), "too few")
-            .why("the GPUs sit idle while their processes wait for CPU time")
-            .help(format!("set `cpu` to at least {needed}"))
-    })
+    let needed = pod.gpus.saturating_mul(if pod.workload.is_training() { 2 } else { 1 });
+    if pod.gpus < 2 || pod.shape.millicores() >= i128::from(needed) * 1000 {
+        return None;
+    }
+
+    let (subject, gpus) = (pod.subject(), count_of(pod.gpus as usize, "GPU"));
+    let diagnostic = RULE
+        .diagnostic(format!(
+            "{subject} requests fewer than {needed} CPUs for the {gpus} of each pod"
+        ))
+        .at(pod.span("cpu"), "too few")
+        .why("the GPUs sit idle while their processes wait for CPU time")
+        .help(format!("set `cpu` to at least {needed}"));
+    Some(pod.dated(diagnostic))
 }

@@ -112,8 +112,11 @@ fn exceeds_quota(cx: &Context, request: &Request, quota: &Quota, short: &Shortfa
         }
         _ => format!("request less, or {remedy}"),
     };
-    let exceeds_gpus =
-        is_gpu && workload.gpus > 0 && short.needed > i128::from(gpus + borrow) * 1000;
+
+    // Older releases did not count the GPUs of roles, MIG instances or manifests.
+    let is_plain =
+        workload.roles().is_empty() && workload.slice.is_none() && shape.template.is_none();
+    let exceeds_gpus = is_gpu && is_plain && short.needed > i128::from(gpus + borrow) * 1000;
     let diagnostic = diagnostic.why("the workload is never admitted").help(help);
     match field {
         "nodes" if exceeds_gpus => diagnostic,

@@ -1,4 +1,5 @@
 use crate::language::design::{Inference, PodSecurity, Workload, WorkloadWord};
+use crate::plan::flows::is_selected;
 use crate::rules::{Case, report_first};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::names::Grammar;
@@ -62,7 +63,7 @@ fn check(cx: &Context, report: &mut Report) {
         let engine = workload.inference().into_iter().flat_map(engine_cases);
         let cases: Vec<_> = ignored
             .into_iter()
-            .chain(name_cases(workload))
+            .chain(name_cases(cx, workload))
             .chain(file_cases(workload))
             .chain(security_cases(cx, workload))
             .chain(engine)
@@ -71,17 +72,11 @@ fn check(cx: &Context, report: &mut Report) {
     }
 }
 
-fn name_cases(workload: &Workload) -> Vec<Case> {
+fn name_cases(cx: &Context, workload: &Workload) -> Vec<Case> {
     const NAME: &str = "use lowercase letters, digits, `-` and `.`";
     const KEY: &str = "use a key such as `example.com/team`";
     let is_name = |name: &String| Grammar::Subdomain.holds(name);
     let is_key = |key: &String| Grammar::Key.holds(key);
-    let is_reserved = |key: &String| {
-        matches!(
-            key.strip_prefix("app.kubernetes.io/"),
-            Some("name" | "managed-by" | "component" | "part-of")
-        )
-    };
     let mut variables: BTreeSet<_> = workload.env.iter().map(|(name, _)| name).collect();
     let mut cases = vec![
         (
@@ -107,7 +102,7 @@ fn name_cases(workload: &Workload) -> Vec<Case> {
         ),
         (!workload.labels.keys().all(is_key), "labels", "has an invalid label key", KEY),
         (
-            workload.labels.keys().any(is_reserved),
+            workload.labels.iter().any(|(key, value)| is_selected(cx.design, workload, key, value)),
             "labels",
             "sets a label that the bundle uses in selectors",
             KEY,

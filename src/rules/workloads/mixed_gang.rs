@@ -1,4 +1,5 @@
-use crate::language::design::{Pool, Workload, gpu_choice};
+use crate::language::design::gpu_choice;
+use crate::rules::pods::Pod;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
 use crate::support::base::names::list_of;
 use crate::support::base::{Diagnostic, Report, Severity};
@@ -15,32 +16,28 @@ pub static RULE: Rule = Rule {
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    for (_, workload, pool) in
-        cx.workloads().filter(|(_, workload, _)| needs_uniform_gpus(workload))
-    {
-        let models = gpu_choice::models(cx.design, workload, pool)
-            .unwrap_or_else(|| cx.design.gpu_models(pool));
+    for pod in cx.generated_pods() {
+        if pod.nodes < 2 || pod.gpus == 0 || pod.workload.heterogeneous.is_some() {
+            continue;
+        }
+
+        let models = gpu_choice::models(cx.design, pod.workload, pod.pool)
+            .unwrap_or_else(|| cx.design.gpu_models(pod.pool));
         if models.len() > 1 {
             let names = Vec::from_iter(models.iter().map(|gpu| gpu.name.clone()));
-            report.push(diagnostic(workload, pool, &names));
+            report.push(pod.dated_with_roles(diagnostic(&pod, &names)));
         }
     }
 }
 
-/// Whether this is a multi-node GPU workload that does not set `heterogeneous`.
-fn needs_uniform_gpus(workload: &Workload) -> bool {
-    workload.nodes > 1 && workload.gpus > 0 && workload.heterogeneous.is_none()
-}
-
-fn diagnostic(workload: &Workload, pool: &Pool, models: &[String]) -> Diagnostic {
+fn diagnostic(pod: &Pod, models: &[String]) -> Diagnostic {
     RULE.diagnostic(format!(
-        "workload `{}` can run on a mix of {} \
-        GPUs",
-        workload.name,
+        "{} can run on a mix of {} GPUs",
+        pod.subject(),
         list_of(models, "and")
     ))
-    .at(workload.at.field("nodes"), "each node can have another GPU model")
-    .at(pool.at.field("hosts"), models.join(", "))
+    .at(pod.span("nodes"), "each node can have another GPU model")
+    .at(pod.pool.at.field("hosts"), models.join(", "))
     .why(
         "collective operations run at the speed of the slowest GPU, and kernels are built for \
             one architecture",

@@ -32,6 +32,7 @@ pub(super) mod tensor_parallel_exceeds_nvlink;
 pub(super) mod training_state_too_large;
 mod uneven_batch;
 pub(super) mod unexpanded_variable;
+pub(super) mod unprepared_launch;
 pub(super) mod unschedulable_pods;
 mod unserved_load;
 pub(super) mod unsupported_training_kind;
@@ -83,6 +84,7 @@ pub static RULES: &[&Rule] = &[
     &uneven_batch::RULE,
     &unserved_load::RULE,
     &invalid_pod_block::RULE,
+    &unprepared_launch::RULE,
 ];
 /// Identical pods that cannot be scheduled while all other workloads run.
 struct Unplaced<'a> {

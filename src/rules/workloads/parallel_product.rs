@@ -1,4 +1,5 @@
 use crate::language::design::{Edit, Parallel, Suggest as _, Workload};
+use crate::plan::nodes::final_pod::requested_gpus;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::names::{count_of, grouped};
 use crate::support::base::{Diagnostic, Report, Severity};
@@ -19,7 +20,8 @@ fn check(cx: &Context, report: &mut Report) {
         let Some(parallel) = workload.parallel() else { continue };
         let gpus = gpus(workload);
         if gpus > 0 && !fits(workload, parallel, gpus) {
-            report.push(diagnostic(workload, parallel, gpus));
+            let found = diagnostic(workload, parallel, gpus);
+            report.push(if workload.slice.is_some() { found.since("0.9.0") } else { found });
         }
     }
 }
@@ -33,7 +35,7 @@ fn fits(workload: &Workload, parallel: &Parallel, gpus: i64) -> bool {
 }
 
 fn gpus(workload: &Workload) -> i64 {
-    workload.nodes.saturating_mul(workload.gpus)
+    workload.nodes.saturating_mul(requested_gpus(workload))
 }
 
 fn ranks(parallel: &Parallel) -> i64 {
@@ -69,10 +71,10 @@ fn fitting_degrees<'a>(workload: &'a Workload, parallel: &Parallel, gpus: i64) -
 }
 
 fn diagnostic(workload: &Workload, parallel: &Parallel, gpus: i64) -> Diagnostic {
-    let Workload { name, nodes, gpus: per_node, at, .. } = workload;
+    let Workload { name, nodes, at, .. } = workload;
+    let per_node = requested_gpus(workload);
     let (ranks, total) = (count_of(ranks(parallel) as usize, "rank"), grouped(gpus.into()));
-    let (nodes, per_node) =
-        (count_of(*nodes as usize, "node"), count_of(*per_node as usize, "GPU"));
+    let (nodes, per_node) = (count_of(*nodes as usize, "node"), count_of(per_node as usize, "GPU"));
 
     RULE.diagnostic(format!(
         "the `parallel` settings of workload `{name}` require {ranks}, but it has {}",

@@ -26,10 +26,11 @@ pub(super) fn check(workload: &Workload, pool: &Pool, report: &mut Report) {
 
 fn too_low(part: &Workload) -> Option<Diagnostic> {
     let limits = part.limits.as_ref()?;
-    let (field, request) = if limits.cpu.is_some_and(|limit| limit < part.millicores()) {
-        ("cpu", format!("{}m", part.millicores()))
-    } else if limits.memory.is_some_and(|limit| limit.value < part.memory.value) {
-        ("memory", format!("{}, with any host memory that its GPU uses", part.memory))
+    let (millicores, memory) = part.stated_requests();
+    let (field, request) = if limits.cpu.is_some_and(|limit| limit < millicores) {
+        ("cpu", format!("{millicores}m"))
+    } else if limits.memory.is_some_and(|limit| limit.value < memory.value) {
+        ("memory", format!("{memory}, with any host memory that its GPU uses"))
     } else {
         return None;
     };

@@ -1,6 +1,6 @@
 use crate::language::design::devices::Gpus;
-use crate::language::design::{Pool, Workload};
 use crate::plan::nodes::resources::size_at;
+use crate::rules::pods::Pod;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
 use crate::support::base::{Diagnostic, Quantity, Report, Severity, Span};
 
@@ -11,7 +11,7 @@ pub static RULE: Rule = Rule {
     since: "0.1.0",
     check: Plain(check),
     opposite: Yes,
-    on_manifests: &[Projected],
+    on_manifests: &[AsPods],
     ..rule!("small-shm")
 };
 
@@ -21,78 +21,83 @@ const MIN_SHM_BYTES: i128 = 1 << 30;
 const USUAL_SHM_BYTES: i128 = 16 << 30;
 
 fn check(cx: &Context, report: &mut Report) {
-    for (_, workload, pool) in cx.workloads() {
-        if Gpus::of(cx.design, pool).is_some_and(Gpus::uses_mps) && !workload.uses_no_gpu() {
-            report.extend(beside_mps(workload, pool));
-        } else {
-            report.extend(check_workload(workload));
+    // The roles of a workload share its `shm`.
+    let mut reported = Vec::new();
+    for pod in cx.pods() {
+        let uses_mps = pod.gpus > 0 && Gpus::of(cx.design, pod.pool).is_some_and(Gpus::uses_mps);
+        let found = if uses_mps { beside_mps(&pod) } else { check_size(cx, &pod) };
+
+        if let Some(diagnostic) = found
+            && !reported.contains(&diagnostic.span())
+        {
+            reported.push(diagnostic.span());
+            report.push(diagnostic);
         }
     }
 }
 
-fn beside_mps(workload: &Workload, pool: &Pool) -> Option<Diagnostic> {
-    let message = format!(
-        "{} cannot have its own /dev/shm, because pool `{}` uses MPS",
-        workload.subject(),
-        pool.name
-    );
+fn beside_mps(pod: &Pod) -> Option<Diagnostic> {
+    let (subject, pool) = (pod.subject(), &pod.pool.name);
+    let message = format!("{subject} cannot have its own /dev/shm, because pool `{pool}` uses MPS");
     let diagnostic = RULE
-        .diagnostic_since("0.5.0", workload.at.set("shm")?, message)
+        .diagnostic_since("0.5.0", pod.at().set("shm")?, message)
         .why("the device plugin mounts the /dev/shm of the MPS daemon, and CUDA needs that mount")
-        .help(workload.at.by_syntax("remove `shm`", "remove the volume"));
+        .help(pod.at().by_syntax("remove `shm`", "remove the volume"));
     Some(diagnostic)
 }
 
-fn check_workload(workload: &Workload) -> Option<Diagnostic> {
-    let (shm, at) = (workload.shm?, workload.at.set("shm")?);
-    let gpus = workload.parts().iter().map(|part| part.gpus).max().unwrap_or(0);
-    let memory = workload.memory_limit().whole();
-    let diagnostic = (shm.whole() < MIN_SHM_BYTES && gpus > 1)
-        .then(|| too_small(workload, shm, at, gpus))
-        .or_else(|| (shm.whole() >= memory && memory > 0).then(|| too_large(workload, shm, at)))?;
+fn check_size(cx: &Context, pod: &Pod) -> Option<Diagnostic> {
+    let (shm, at) = pod.shared_memory()?;
+    let memory = pod.memory_limit(cx).filter(|limit| limit.whole() > 0);
+
+    let diagnostic = if shm.whole() < MIN_SHM_BYTES && pod.gpus > 1 {
+        pod.dated(too_small(pod, shm, at, memory))
+    } else {
+        let exceeded = memory.filter(|limit| shm.whole() >= limit.whole())?;
+        pod.dated_with_roles(too_large(pod, shm, at, exceeded))
+    };
+
     // Helm charts often set a /dev/shm size that their pods never use in full.
-    Some(diagnostic.with_severity(workload.at.by_syntax(Severity::Error, Severity::Warning)))
+    Some(diagnostic.with_severity(pod.at().by_syntax(Severity::Error, Severity::Warning)))
 }
 
-fn too_small(workload: &Workload, shm: Quantity, at: Span, gpus: i64) -> Diagnostic {
+fn too_small(pod: &Pod, shm: Quantity, at: Span, memory: Option<Quantity>) -> Diagnostic {
     // /dev/shm counts towards the memory limit.
-    let size = Quantity::gibibytes(match workload.memory_limit().whole() {
-        0 => USUAL_SHM_BYTES,
-        _ => half_of_memory(workload).whole().clamp(MIN_SHM_BYTES, USUAL_SHM_BYTES),
+    let size = Quantity::gibibytes(match memory {
+        Some(limit) => half_of(limit).whole().clamp(MIN_SHM_BYTES, USUAL_SHM_BYTES),
+        None => USUAL_SHM_BYTES,
     });
-    let setting = workload.at.by_syntax(
+    let setting = pod.at().by_syntax(
         format!("`shm = {size}`, or remove `shm`"),
-        format!("`sizeLimit: {}`", size_at(&workload.at, size)),
+        format!("`sizeLimit: {}`", size_at(pod.at(), size)),
     );
 
-    RULE.diagnostic(format!("{} has only {shm} of /dev/shm for {gpus} GPUs", workload.subject()))
+    let gpus = pod.gpus;
+    RULE.diagnostic(format!("{} has only {shm} of /dev/shm for {gpus} GPUs", pod.subject()))
         .at(at, "here")
-        .at(workload.at.field("gpus"), format!("{gpus} GPUs exchange data through /dev/shm"))
+        .at(pod.span("gpus"), format!("{gpus} GPUs exchange data through /dev/shm"))
         .why(
             "NCCL fails with \"error while creating shared memory segment\", and data loaders fail \
             with a bus error",
         )
         .help(format!("set {setting}"))
-        .fix(workload.at.set("shm="), size.to_string())
+        .fix(pod.at().set("shm="), size.to_string())
 }
 
-fn half_of_memory(workload: &Workload) -> Quantity {
-    let half = workload.memory_limit().whole() / 2;
+fn half_of(memory: Quantity) -> Quantity {
+    let half = memory.whole() / 2;
     match half >> 30 {
         0 => Quantity::bytes(half >> 20 << 20),
         gibibytes => Quantity::gibibytes(gibibytes << 30),
     }
 }
 
-fn too_large(workload: &Workload, shm: Quantity, at: Span) -> Diagnostic {
-    let (name, memory) = (workload.subject(), workload.memory_limit());
-    let half = half_of_memory(workload);
+fn too_large(pod: &Pod, shm: Quantity, at: Span, memory: Quantity) -> Diagnostic {
+    let (name, half) = (pod.subject(), size_at(pod.at(), half_of(memory)));
+    let limit = pod.at().set("limits.memory").unwrap_or(pod.span("memory"));
     RULE.diagnostic(format!("{name} can use {shm} of /dev/shm, but its memory limit is {memory}"))
         .at(at, "stored in memory")
-        .at(
-            workload.at.set("limits.memory").unwrap_or(workload.at.field("memory")),
-            "this limit includes /dev/shm",
-        )
+        .at(limit, "this limit includes /dev/shm")
         .why("the container is OOM-killed if /dev/shm and the program together exceed the limit")
-        .help(format!("set `{}` or less", workload.at.setting("shm", size_at(&workload.at, half))))
+        .help(format!("set `{}` or less", pod.at().setting("shm", half)))
 }

@@ -1,7 +1,9 @@
 use super::room::Room;
-use crate::language::design::{Pool, Workload};
+use crate::language::design::Pool;
+use crate::rules::pods::Pod;
+
 use crate::plan::nodes::resources::size_at;
-use crate::plan::nodes::{PodShape, Resources, format_amount};
+use crate::plan::nodes::{Resources, format_amount};
 use crate::rules::programs::is_gpu;
 use crate::rules::{Calculation, Check::Explained, Context, OnManifests::*, Rule};
 use crate::support::base::names::count_of;
@@ -13,18 +15,16 @@ pub static RULE: Rule = Rule {
     summary: "pods exhaust a node's CPU or memory and leave GPUs unusable",
     since: "0.1.0",
     check: Explained(|cx| calculate(cx, false), |cx| calculate(cx, true)),
-    on_manifests: &[Projected],
+    on_manifests: &[AsPods],
     ..rule!("stranded-gpus")
 };
 
 fn calculate(cx: &Context, explains_all: bool) -> Vec<Calculation> {
     let mut out = Vec::new();
-    for (id, workload, pool) in cx.workloads().filter(|(.., pool)| has_whole_gpus(pool)) {
-        if let Some(allocatable) = cx.nodes.pool_allocatable(pool) {
-            out.extend(cx.nodes.pods[id].iter().filter_map(|shape| {
-                Pods { workload, pool, allocatable, shape, needs: shape.needs() }
-                    .calculation(cx, explains_all)
-            }));
+    for pod in cx.pods().iter().filter(|pod| has_whole_gpus(pod.pool)) {
+        if let Some(allocatable) = cx.nodes.pool_allocatable(pod.pool) {
+            let pods = Pods { pod, allocatable, needs: pod.shape.needs() };
+            out.extend(pods.calculation(cx, explains_all));
         }
     }
     out
@@ -37,10 +37,8 @@ fn has_whole_gpus(pool: &Pool) -> bool {
 
 /// Identical pods and the allocatable resources of their nodes.
 struct Pods<'a> {
-    workload: &'a Workload,
-    pool: &'a Pool,
+    pod: &'a Pod<'a>,
     allocatable: &'a Resources,
-    shape: &'a PodShape,
     needs: Resources,
 }
 
@@ -78,7 +76,7 @@ impl Pods<'_> {
             return None;
         }
 
-        let mut calculation = Calculation::new(format!("workload `{}`", self.shape.name));
+        let mut calculation = Calculation::new(format!("workload `{}`", self.pod.name()));
         calculation.steps = vec![self.gpu_step(gpu, *per_pod), self.bottleneck_step()];
         calculation.fault =
             strands.then(|| self.diagnostic(cx, by_gpus, (by_gpus - fewest) * per_pod));
@@ -103,7 +101,7 @@ impl Pods<'_> {
 
     /// GPUs are stranded only if CPU or memory runs out first and the pods need more than one node.
     fn strands(&self, fewest: i128, by_gpus: i128) -> bool {
-        fewest >= 1 && fewest < by_gpus && self.shape.count as i128 > fewest
+        fewest >= 1 && fewest < by_gpus && self.pod.shape.count as i128 > fewest
     }
 
     fn diagnostic(&self, cx: &Context, by_gpus: i128, idle: i128) -> Diagnostic {
@@ -112,11 +110,11 @@ impl Pods<'_> {
             (amount(&self.needs, resource), amount(self.allocatable, resource));
         RULE.diagnostic(format!(
             "{} leaves {} per node idle, because `{resource}` runs out first",
-            self.workload.part_subject(&self.shape.name),
+            self.pod.subject(),
             count_of(idle as usize, "GPU")
         ))
-        .at(self.workload.at.field(resource), format!("{per_pod} per pod"))
-        .at(self.pool.at.field("hosts"), format!("{available} allocatable per node"))
+        .at(self.pod.span(resource), format!("{per_pod} per pod"))
+        .at(self.pod.pool.at.field("hosts"), format!("{available} allocatable per node"))
         .why("other pods cannot use the idle GPUs without CPU and memory, so the pool appears full")
         .help(
             self.request_help(cx, by_gpus)
@@ -127,14 +125,14 @@ impl Pods<'_> {
     /// Suggests the largest request at which `pods` pods fit on one node beside its DaemonSets.
     fn request_help(&self, cx: &Context, pods: i128) -> Option<String> {
         let resource = self.bottleneck();
-        let room = Room::on(cx, *self.pool.hosts.first()?)?;
+        let room = Room::on(cx, *self.pod.pool.hosts.first()?)?;
         let free = if resource == "memory" { room.bytes } else { room.millicores / 1000 };
-        let per_pod = free / pods.max(1) - value_of(&self.shape.overhead, resource);
+        let per_pod = free / pods.max(1) - value_of(&self.pod.shape.overhead, resource);
         if per_pod <= 0 {
             return None;
         }
 
-        let at = &self.workload.at;
+        let at = self.pod.at();
         let amount = match resource {
             "memory" if per_pod >= 1 << 30 => size_at(at, Quantity::gibibytes(per_pod >> 30 << 30)),
             _ => format_amount(resource, per_pod),

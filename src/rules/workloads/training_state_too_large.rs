@@ -1,6 +1,7 @@
 use super::model_does_not_fit::largest_gpu;
 use crate::language::design::model_fit::gib;
 use crate::language::design::{Model, Offload, Sharding, Workload};
+use crate::plan::nodes::final_pod::requested_gpus;
 use crate::plan::simulate::training::state;
 use crate::rules::Calculation;
 use crate::rules::{Check, Context, Coverage::*, Rule};
@@ -34,7 +35,7 @@ fn check_offload(workload: &Workload) -> Option<Diagnostic> {
     let model = workload.model()?;
     let sum = |model: &Model| state(workload, model, Sharding::Fsdp).iter().sum::<f64>();
     let per_gpu = sum(&Model { offload: Offload::None, ..model.clone() }) - sum(model);
-    let per_pod = per_gpu * workload.gpus.max(1) as f64;
+    let per_pod = per_gpu * requested_gpus(workload).max(1) as f64;
 
     let memory = workload.memory_limit();
     if per_pod <= memory.whole() as f64 {
@@ -83,7 +84,9 @@ fn check(workload: &Workload, model: &Model, memory: f64) -> Calculation {
         None => format!(
             "use at least {} GPUs in total with `sharding = fsdp`, or declare `lora`, `offload` or \
             `optimizer_bytes`",
-            (sum(Sharding::Fsdp) / usable * (workload.nodes * workload.gpus.max(1)) as f64).ceil()
+            (sum(Sharding::Fsdp) / usable
+                * (workload.nodes * requested_gpus(workload).max(1)) as f64)
+                .ceil()
         ),
     };
     // Without `sharding`, the design may not describe its optimizer.

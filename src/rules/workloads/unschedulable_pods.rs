@@ -1,6 +1,7 @@
 use super::{Unplaced, unplaced};
 use crate::plan::nodes::placement::{Proof, Scarcity};
 use crate::plan::nodes::resources::is_gpu;
+use crate::rules::programs::gpus;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::names::count_of;
 use crate::support::base::{Report, Severity};
@@ -50,7 +51,7 @@ fn help(cx: &Context, Unplaced { workload, pool, shape, .. }: &Unplaced) -> Stri
         _ => false,
     };
     let can_share =
-        workload.gpus == 1 && pool.gpu.as_ref().is_some_and(|gpu| !gpu.own_plugin_config());
+        gpus(shape) == 1 && pool.gpu.as_ref().is_some_and(|gpu| !gpu.own_plugin_config());
     if lacks_gpus && can_share {
         options.push("let several pods use one GPU with `sharing` in the pool".into());
     }

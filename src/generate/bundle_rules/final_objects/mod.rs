@@ -17,7 +17,7 @@ use crate::k8s::manifests::Manifest;
 use crate::k8s::manifests::yaml::Node;
 use crate::language::design::GENERATED;
 use crate::plan::nodes::patched;
-use crate::rules::OnManifests::{OnlyWritten, Pending, Rejection, SharedCapacity};
+use crate::rules::OnManifests::{AfterBlocks, OnlyWritten, Pending, Rejection, SharedCapacity};
 use crate::rules::{self, has};
 use crate::support::base::version::Version;
 use crate::support::base::{Diagnostic, Report, Span};
@@ -75,11 +75,19 @@ fn examine_selection(
     let mut places = BTreeSet::new();
     let mut all = selection.duplicates;
     for diagnostic in found.into_iter().map(|own| origins.attribute(own)) {
+        if has(&diagnostic, AfterBlocks) && !is_about_patch(c, &diagnostic) {
+            continue;
+        }
         if places.insert((diagnostic.code, diagnostic.span(), diagnostic.help.clone())) {
             all.push(diagnostic);
         }
     }
     all
+}
+
+fn is_about_patch(c: &Compilation, diagnostic: &Diagnostic) -> bool {
+    let mut places = diagnostic.labels.iter().map(|label| label.span);
+    places.any(|at| c.design.patches.iter().any(|patch| patch.at.whole.touches(at.file, at.start)))
 }
 
 /// Runs the rules with the generated objects in place of their workloads.

@@ -78,7 +78,7 @@ fn daemon_set(c: &Compilation, id: PoolId, pool: &Pool, kind: &str, image: &str)
         ephemeral: Quantity::bytes(if kind == "disks" { 2 << 30 } else { 1 << 30 }),
         command: strings(["sleep", "infinity"]),
         gpus,
-        cpu: base.cpu * 2 * gpus,
+        cpu: c.design.hosts[pool.hosts[0]].system.threads_per_core() * 2 * gpus,
         memory: Quantity::bytes(i128::from(gpus) * (8 << 30)),
         shm: Some(Quantity::bytes(i128::from(gpus) << 30)),
         rdma: pool.offers_rdma() && kind != "health",

@@ -144,7 +144,10 @@ fn patched(release: &Release, source: &str) -> Option<Document> {
         "apiVersion": "kustomize.config.k8s.io/v1beta1", "kind": "Kustomization",
         "resources": [remote(&release.chart)], "patches": patches(release)?
     });
-    Some(Document::file(&listing, source, Default::default()).because("/patches", PATCH_COMMENT))
+    Some(
+        Document::file(&listing, source, Default::default())
+            .because("/patches", patch_comment(release)),
+    )
 }
 
 /// Creates a `kustomization.yaml` document attributed to `cluster.gitops`.
@@ -157,13 +160,42 @@ fn remote(chart: &Chart) -> String {
     format!("{}//{}?ref={}", chart.repository, chart.chart, chart.version)
 }
 
-const PATCH_COMMENT: &str = "Run the DaemonSets on tainted nodes so that pods there can mount \
-    volumes. Omit the Namespace, because kubernetes/namespaces creates it with its Pod Security \
-    level.";
+fn patch_comment(release: &Release) -> &'static str {
+    if release.values["initContainer"].is_object() {
+        return "The operator's own init container would cost the workers their pinned CPUs.";
+    }
+    "Run the DaemonSets on tainted nodes so that pods there can mount volumes. Omit the Namespace, \
+    because kubernetes/namespaces creates it with its Pod Security level."
+}
 
-/// The Kustomize patches that add tolerations to an operator's DaemonSets.
+/// Mounts an annotation as the Training Operator's template file, so that a change restarts it.
+fn init_container_patch(container: &Value) -> InlinePatch {
+    const ANNOTATION: &str = "aic.local/init-container";
+    let field = json!({ "fieldPath": format!("metadata.annotations['{ANNOTATION}']") });
+    let file = json!({ "path": "initContainer.yaml", "fieldRef": field });
+    let mount = json!({ "name": "init-container", "mountPath": "/etc/config" });
+
+    let template = json!({
+        "metadata": { "annotations": { ANNOTATION: yaml::text(&json!([container])) } },
+        "spec": {
+            "containers": [{ "name": "training-operator", "volumeMounts": [mount] }],
+            "volumes": [{ "name": "init-container", "downwardAPI": { "items": [file] } }],
+        },
+    });
+    let deployment = json!({
+        "apiVersion": "apps/v1", "kind": "Deployment", "metadata": { "name": "training-operator" },
+        "spec": { "template": template },
+    });
+    patch("Deployment", &deployment)
+}
+
+/// The Kustomize patches that apply the values of an operator without a chart.
 fn patches(release: &Release) -> Option<Vec<InlinePatch>> {
     let values = &release.values;
+    if let Some(container) = values.get("initContainer") {
+        return Some(vec![init_container_patch(container)]);
+    }
+
     let tolerations =
         values["tolerations"].as_array().filter(|tolerations| !tolerations.is_empty())?;
     let agents =

@@ -5,6 +5,8 @@ use serde_json::{Value, json};
 
 use super::{Existing, Operator, for_jobs, replicas};
 use crate::plan::addons::Context;
+use crate::plan::nodes::final_pod::containers::{PYTORCH_INIT, guarantees_pytorch_init};
+use crate::plan::nodes::resources::format_bytes;
 use crate::support::versions;
 
 /// Kubeflow Trainer. It depends on JobSet, which is installed as a separate release.
@@ -28,6 +30,7 @@ pub const PYTORCH: Operator = Operator {
     wanted: |c| for_jobs(c, &versions::TRAINING_OPERATOR),
     existing: Some((Existing::Kubeflow, "pytorchjobs.kubeflow.org")),
     generated_secrets: &["training-operator-webhook-cert"],
+    values: pytorch_values,
     ..MPI
 };
 pub const RAY: Operator = Operator {
@@ -37,6 +40,23 @@ pub const RAY: Operator = Operator {
     existing: Some((Existing::Ray, "rayjobs.ray.io")),
     ..Operator::WITHOUT_EFFECTS
 };
+
+/// The operator has no chart, so the installers turn this value into a patch.
+fn pytorch_values(c: &Context) -> Value {
+    if !guarantees_pytorch_init(c.design) {
+        return Value::Null;
+    }
+
+    let (millicores, bytes) = PYTORCH_INIT;
+    let limits = json!({ "cpu": format!("{millicores}m"), "memory": format_bytes(bytes) });
+    let script = "for try in $(seq {{.MaxTries}}); do nslookup {{.MasterAddr}} && exit; sleep 2; \
+        done; exit 1";
+    json!({ "initContainer": {
+        "name": "init-pytorch", "image": "{{.InitContainerImage}}",
+        "imagePullPolicy": "IfNotPresent",
+        "command": ["sh", "-c", script], "resources": { "requests": limits, "limits": limits },
+    }})
+}
 
 fn ray_values(c: &Context) -> Value {
     let mut values = json!({ "leaderElectionEnabled": true, "replicas": replicas(c) });

@@ -8,6 +8,7 @@ use serde_json::Value;
 use crate::language::design::{
     Capability, Cni, Component, Existing, GpuVendor, Pool, Storage, Volume, Workload,
 };
+use crate::plan::nodes::final_pod::most_gpus;
 use crate::plan::topology::rails::pod_router;
 use crate::rules::Context;
 use crate::support::base::names::matches;
@@ -117,7 +118,7 @@ fn without_root(cx: &Context, workload: &Workload, pool: &Pool) -> Option<Diagno
 
     // A container gets the device with the owner and mode that it has on the host.
     let has_rule = pool.files.values().any(|text| text.contains("kfd"));
-    if workload.gpus == 0
+    if most_gpus(workload) == 0
         || cx.design.gpu_vendor(pool) != GpuVendor::Amd
         || !cx.design.installs_cluster()
         || cx.design.cluster.distribution.has(Capability::ImmutableHosts)

@@ -4,15 +4,22 @@ from __future__ import annotations
 
 import ipaddress
 import re
-import shlex
 from collections.abc import Iterator
 from dataclasses import dataclass
+from pathlib import Path
 
-from ansible.module_utils.aic_state import Json, Problem, is_active, output
+from ansible.module_utils.aic_state import Json, Problem, is_active, output, read
 from ansible.module_utils.basic import AnsibleModule
 
 API_PORT = "6443"
 ALL_PORTS = range(1, 65536)
+VRRP_GROUPS = ("224.0.0.18", "ff02::12")
+UFW_DEFAULTS = Path("/etc/default/ufw")
+UFW_RULE = re.compile(
+    r"(?:allow|limit)(?: in)?(?: on (?P<interface>\S+))?(?: log(?:-all)?)?"
+    r"(?: (?P<numbers>[\d:,]+)(?:/(?P<transport>\w+))?|"
+    r"(?: from (?P<source>\S+))?(?: to (?P<target>\S+))?(?: port (?P<ports>[\d:,]+))?(?: proto (?P<protocol>\w+))?)"
+)
 
 
 @dataclass(frozen=True)
@@ -92,9 +99,11 @@ def firewalld_rules(module: AnsibleModule, source: str, interface: str) -> Rules
     rules = Rules([Traffic()] if settings["target"] == ["ACCEPT"] else [], [])
     rules.allowed += [Traffic(protocol=protocol) for protocol in settings.get("protocols", [])]
 
-    ports = settings.get("ports", [])
-    for service in settings.get("services", []):
-        ports += output(module, "firewall-cmd", "--permanent", f"--service={service}", "--get-ports").split()
+    ports, services = settings.get("ports", []), settings.get("services", [])
+    for service in services:
+        query = ["firewall-cmd", "--permanent", f"--service={service}"]
+        ports += output(module, *query, "--get-ports").split()
+        services += set(output(module, *query, "--get-includes").split()) - set(services)
     for numbers, _, protocol in (entry.partition("/") for entry in ports):
         rules.allowed.append(Traffic("", protocol, port_ranges(numbers)[0]))
 
@@ -117,68 +126,90 @@ def add_rich_rule(rules: Rules, rule: str) -> None:
     rules.allowed.append(Traffic(match["source"] or "", match["transport"] or match["protocol"] or "", ports))
 
 
-def ufw_rules(module: AnsibleModule, status: str) -> Rules:
-    rules = Rules([Traffic()] if "allow (incoming)" in status else [], [])
+def ufw_rules(module: AnsibleModule, interface: str, address: str) -> Rules:
+    rules = Rules([Traffic()] if ufw_accepts("INPUT") else [], [])
     for line in re.findall(r"^ufw (.*)", output(module, "ufw", "show", "added"), re.MULTILINE):
-        action, *words = shlex.split(line.partition(" comment ")[0])
-        if action == "route" or words[:1] == ["out"]:
+        if re.match(r"route |\w+ out ", line):
             continue
 
-        words = words[1:] if words[:1] == ["in"] else words
-        if len(words) == 1:
-            ports, _, protocol = words[0].partition("/")
-            words = ["port", ports, "proto", protocol]
-        settings = dict(zip(words[::2], words[1::2]))
-
-        ports, is_plain = settings.get("port", "1:65535"), set(settings) <= {"from", "to", "port", "proto"}
-        if action not in ("allow", "limit") or not is_plain or not re.fullmatch(r"[\d:,]+", ports):
+        # A rule for a source port says nothing about the cluster's traffic.
+        match = UFW_RULE.fullmatch(line.partition(" comment ")[0])
+        if not match or match["ports"] and not match["target"]:
             rules.unknown.append(line)
             continue
 
-        source = settings.get("from", "any")
-        for numbers in port_ranges(ports):
-            rules.allowed.append(Traffic("" if source == "any" else source, settings.get("proto", ""), numbers))
+        source, target = (match[end] if match[end] not in (None, "any") else "" for end in ("source", "target"))
+        protocol = match["transport"] or match["protocol"] or ""
+        if match["interface"] not in (None, interface):
+            continue
+
+        if target in VRRP_GROUPS and protocol in ("", "vrrp"):
+            protocol = "vrrp"
+        elif target and not contains(target, address):
+            continue
+
+        ports = match["numbers"] or match["ports"]
+        rules.allowed += [Traffic(source, protocol, own) for own in (port_ranges(ports) if ports else [ALL_PORTS])]
     return rules
 
 
-def node_interface(links: list[Json], address: str) -> tuple[str, str]:
-    """The interface and the subnet of the host's address, if it has that address yet."""
+def ufw_accepts(chain: str) -> bool:
+    """`ufw status` hides the policy for routed traffic until the host forwards packets."""
+    return bool(re.search(rf'^DEFAULT_{chain}_POLICY="?ACCEPT', read(UFW_DEFAULTS), re.MULTILINE))
+
+
+def node_subnet(links: list[Json], address: str) -> str:
+    """A host that does not have its address yet only knows that address."""
+    for entry in (entry for link in links for entry in link.get("addr_info", [])):
+        if entry["local"] == address:
+            return str(ipaddress.ip_interface(f"{address}/{entry['prefixlen']}").network)
+    return address
+
+
+def arrival(links: list[Json], source: str, address: str) -> tuple[str, str]:
+    """The interface and the address at which a source reaches the host. Pods have interfaces of their own."""
     for link in links:
         for entry in link.get("addr_info", []):
-            if entry["local"] == address:
-                return link["ifname"], str(ipaddress.ip_interface(f"{address}/{entry['prefixlen']}").network)
+            if contains(source or address, entry["local"]):
+                return link["ifname"], entry["local"]
     return "", address
 
 
 def check(module: AnsibleModule, expected: Json, links: list[Json]) -> Iterator[Problem]:
-    status = output(module, "ufw", "status", "verbose")
     has_firewalld = is_active(module, "firewalld")
-    if not has_firewalld and "Status: active" not in status:
+    if not has_firewalld and "Status: active" not in output(module, "ufw", "status"):
         return
 
-    interface, subnet = node_interface(links, module.params["address"])
-    by_source: dict[str, Rules] = {}
-    blocked = []
-    for rule in expected["kept"]["traffic"]:
-        for traffic in needed(rule, subnet, expected["is_server"]):
-            if traffic.source not in by_source:
-                found = (
-                    firewalld_rules(module, traffic.source, interface) if has_firewalld else ufw_rules(module, status)
-                )
-                by_source[traffic.source] = found
-            if not is_allowed(traffic, by_source[traffic.source]):
-                blocked.append(traffic)
+    address = module.params["address"]
+    subnet = node_subnet(links, address)
+    wanted = [own for rule in expected["kept"]["traffic"] for own in needed(rule, subnet, expected["is_server"])]
 
-    unknown = sorted({rule for rules in by_source.values() for rule in rules.unknown})
+    rules = {}
+    for source in {traffic.source for traffic in wanted}:
+        interface, local = arrival(links, source, address)
+        if has_firewalld:
+            rules[source] = firewalld_rules(module, source, interface)
+        else:
+            rules[source] = ufw_rules(module, interface, local)
+
+    unknown = sorted({rule for own in rules.values() for rule in own.unknown})
     if unknown:
         yield "firewall", False, f"not checked: the effect of {'; '.join(unknown)}"
 
     # The site decides who reaches a gateway.
+    blocked = [traffic for traffic in wanted if not is_allowed(traffic, rules[traffic.source])]
     for is_error in (True, False):
         names = [str(traffic) for traffic in blocked if bool(traffic.source) == is_error]
         if names:
-            yield "firewall", is_error, f"the kept firewall has no rule that allows {', '.join(names)}"
+            remedy = "add these rules, or remove `firewall` from `keep`"
+            yield "firewall", is_error, f"the kept firewall has no rule that allows {', '.join(names)}; {remedy}"
 
-    routes = output(module, "ufw", "show", "added")
-    if not has_firewalld and "deny (routed)" in status and "ufw route allow" not in routes:
+    if not has_firewalld:
+        yield from check_ufw_policies(module)
+
+
+def check_ufw_policies(module: AnsibleModule) -> Iterator[Problem]:
+    if not ufw_accepts("FORWARD") and "ufw route allow" not in output(module, "ufw", "show", "added"):
         yield "firewall", True, "the kept ufw drops routed traffic; run `ufw route allow` for the pod network"
+    if not ufw_accepts("OUTPUT"):
+        yield "firewall", False, "not checked: whether the kept ufw allows the cluster's outgoing traffic"

@@ -66,6 +66,12 @@ def chosen_names() -> set[str]:
     return {link or rule for link, rule in names if not re.match(r"eth\d|ib\d|(en|ib)[opsxP]", link or rule)}
 
 
+def written_definitions() -> list[Definition]:
+    """The definitions in the netplan files of an earlier run."""
+    files = [{path: aic_netplan.network_of(path)} for path in (aic_netplan.OURS, aic_netplan.ADDITIONS)]
+    return [own for file in files for own in aic_definitions.of_netplan(file).values()]
+
+
 def bond_mode(bond: Definition) -> str:
     return str(((bond.settings or {}).get("parameters") or {}).get("mode", ""))
 
@@ -86,10 +92,12 @@ class Planner:
         if self.is_netplan:
             self.planned = aic_definitions.of_netplan({aic_netplan.OURS: document["network"]})
             self.ours = set(aic_netplan.links(aic_netplan.network_of(aic_netplan.OURS)))
+            self.our_routes = {to for own in written_definitions() for to in own.routes}
         else:
             self.planned = aic_definitions.of_nmstate(document)
             installed = "\n".join(map(read, NMSTATE_FILES))
             self.ours = set(re.findall(r"^[- ] name: ['\"]?([^'\"\s]+)", installed, re.MULTILINE))
+            self.our_routes = set(re.findall(r"\bdestination: ['\"]?([^'\"\s]+)", installed))
 
         profiles = {key: own for key, own in aic_definitions.of_network_manager(module).items() if key not in self.ours}
         self.host = Host(
@@ -103,6 +111,11 @@ class Planner:
         self.is_set_up = self.params["address"] in static
         for own in self.host.owners.values():
             own.is_installers &= not self.is_set_up
+
+        # A kept bond or VLAN needs the ports below it as they are.
+        owners, named = self.host.owners, set(self.params["kept_ports"])
+        below = {lower.name for own in owners.values() if own.name in named for lower in stack(own, owners)}
+        self.kept_ports = named | below - {""}
 
     def current_name(self, port: Definition) -> str:
         """The first 12 bytes of an InfiniBand address can change."""
@@ -134,20 +147,26 @@ class Planner:
         return self.decision
 
     def is_kept(self, group: Definitions) -> bool:
-        return bool((self.names(group) | group.keys()) & set(self.params["kept_ports"]))
+        return bool((self.names(group) | group.keys()) & self.kept_ports)
 
     def keep_named_ports(self) -> None:
         """The design's `keep` leaves these to the owner, who must have given them what the cluster needs."""
-        decision, owners, named = self.decision, self.host.owners, set(self.params["kept_ports"])
+        decision, owners, named = self.decision, self.host.owners, set(self.kept_ports)
         for group in filter(self.is_kept, groups(self.planned)):
             decision.omitted += group
             decision.owners.update({link.name: "owner" for link in group.values() if link.kind == "port"})
-            named |= self.names(group)
+            named |= self.names(group) | group.keys()
             for link in group.values():
                 self.check_kept_addresses(link)
 
         used = {lower.key for own in owners.values() if own.name in named for lower in stack(own, owners)}
         decision.kept += [own.key for own in owners.values() if used & {lower.key for lower in stack(own, owners)}]
+
+        # The next version of these files has no kept interface.
+        for own in written_definitions() if self.is_netplan else []:
+            if own.key in {*decision.omitted, *decision.kept}:
+                message = f"the design keeps {own.key}, but the playbook would remove its settings from {own.file}"
+                decision.conflicts.append(f"{message}; move them to a netplan file of your own")
 
     def check_kept_addresses(self, link: Definition) -> None:
         """Only the node's address must be the planned one."""
@@ -165,12 +184,12 @@ class Planner:
     def check_default_route(self, group: Definitions, released: set[str]) -> None:
         """A new default route would compete with the one that the owner has given another port."""
         names, owners = self.names(group), self.host.owners
-        if self.ours & (group.keys() | names) or self.is_handed_over(group):
+        if self.is_handed_over(group):
             return
 
         here = [own for own in owners.values() if any(lower.name in names for lower in stack(own, owners))]
         planned = {to for link in group.values() for to in link.routes}
-        new = DEFAULT_ROUTES & planned - {to for own in here for to in own.routes}
+        new = DEFAULT_ROUTES & planned - self.our_routes - {to for own in here for to in own.routes}
         if not new:
             return
 

@@ -1,7 +1,7 @@
 //! The Application of an operator.
 
 use super::super::contents::SYNC_WAVE;
-use super::super::{PATCH_COMMENT, annotate, explain, has_units, in_repository, is_kept, patches};
+use super::super::{annotate, explain, has_units, in_repository, is_kept, patch_comment, patches};
 use super::{
     PRUNE_IN_BACKGROUND, SKIP_DRY_RUN, STAYS_SYNCED, delete_with_contents, destination, object,
 };
@@ -27,7 +27,7 @@ pub(super) fn application(c: &Compilation, release: &Release, wave: usize) -> Do
             "CRDs are too large for client-side apply. Charts can also contain custom resources \
             whose CRDs are not installed yet.",
         )
-        .because_if_set("/spec/source/kustomize", PATCH_COMMENT)
+        .because_if_set("/spec/source/kustomize", patch_comment(release))
         .because(
             "/spec/ignoreDifferences",
             "Controllers inject their webhook certificates at runtime.",

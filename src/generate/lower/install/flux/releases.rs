@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::super::{PATCH_COMMENT, annotate, explain, is_kept, patches};
+use super::super::{annotate, explain, is_kept, patch_comment, patches};
 use super::object;
 use crate::generate::lower::kinds::flux::{
     ChartSpec, ChartTemplate, GitReference, GitRepository, GitRepositorySpec, HelmRelease,
@@ -95,8 +95,8 @@ fn folder(builder: &ObjectBuilder, release: &Release) -> Document {
         patches: patches(release),
     };
     let resource = Kustomization { spec, ..Default::default() };
-    let mut document =
-        object(builder, &chart.name, resource).because_if_set("/spec/patches", PATCH_COMMENT);
+    let mut document = object(builder, &chart.name, resource)
+        .because_if_set("/spec/patches", patch_comment(release));
     annotate(release, &mut document);
     document
 }

@@ -19,6 +19,8 @@ use super::super::dra::{PORTS, cel_selector};
 use super::{for_operator, pools_using};
 use crate::language::design::{Allocation, Component, Defaults, Design, Pool, Workload};
 use crate::plan::nodes::dra::{Claim, ClaimedRail, PCIE_ROOT, PORT_DRIVER, PortChoice};
+use crate::plan::nodes::final_pod::requested_gpus;
+use crate::plan::nodes::rack_nvlink::RackNvlink;
 use crate::plan::nodes::resources::gpu_class;
 
 /// The DeviceClass for whole GPUs, provided by the DRA driver.
@@ -86,14 +88,14 @@ impl Claims {
     /// ports are not paired with them.
     pub(crate) fn beside_gpus(input: &Input, workload: &Workload, pool: &Pool) -> Self {
         let mut out = Self::default();
-        let claim = Claim::of(input.design(), pool, workload.gpus, workload.rdma);
+        let claim = Claim::of(input.design(), pool, requested_gpus(workload), workload.rdma);
         if let Some(claim) = claim.filter(|claim| !claim.rails.is_empty()) {
             let mut requests = devices(input.design(), pool, &claim).requests.unwrap_or_default();
             requests.retain(|own| own.exactly.iter().any(|own| own.device_class_name == PORTS));
             let ports = DeviceClaim { requests: Some(requests), ..Default::default() };
             out.add_devices(input, workload, ports);
         }
-        if spans_hosts(workload, pool) {
+        if spans_hosts(input.design(), workload, pool) {
             out.add_channel(input, workload);
         }
         out
@@ -149,18 +151,18 @@ impl Claims {
 /// Builds a workload's claims for GPUs, rail ports and an NVLink domain channel.
 pub fn claims(input: &Input, workload: &Workload, pool: &Pool) -> Claims {
     let mut out = Claims::default();
-    if let Some(claim) = Claim::of(input.design(), pool, workload.gpus, workload.rdma) {
+    if let Some(claim) = Claim::of(input.design(), pool, requested_gpus(workload), workload.rdma) {
         out.add_devices(input, workload, devices(input.design(), pool, &claim));
     }
-    if spans_hosts(workload, pool) {
+    if spans_hosts(input.design(), workload, pool) {
         out.add_channel(input, workload);
     }
     out
 }
 
 /// Whether a workload needs NVLink between hosts, for which its pods claim a channel.
-fn spans_hosts(workload: &Workload, pool: &Pool) -> bool {
-    pool.gpu.as_ref().is_some_and(|gpu| gpu.imex) && workload.nodes > 1 && workload.gpus > 0
+fn spans_hosts(design: &Design, workload: &Workload, pool: &Pool) -> bool {
+    RackNvlink::of(design, pool, workload.nodes, requested_gpus(workload)) == RackNvlink::Channel
 }
 
 pub(super) fn devices(design: &Design, pool: &Pool, claim: &Claim) -> DeviceClaim {

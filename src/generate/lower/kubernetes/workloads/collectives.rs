@@ -9,7 +9,13 @@ use crate::plan::simulate::collectives;
 
 /// The environment variables for an RDMA pod.
 pub(super) fn environment(template: &Template) -> Vec<EnvVar> {
-    collectives::environment(template.input.design(), template.pool, &template.ports())
+    let design = template.input.design();
+    let mut variables = collectives::environment(design, template.pool, &template.ports());
+    if template.adapts_to_host_network() && !template.on_gke() {
+        use_host_interface(template, &mut variables);
+    }
+
+    variables
         .into_iter()
         // A plugin has a name of its own, which `NCCL_NET` would exclude.
         .filter(|(name, value)| !(*name == "NCCL_NET" && value == "IB" && names_plugin(template)))
@@ -18,6 +24,32 @@ pub(super) fn environment(template: &Template) -> Vec<EnvVar> {
         })
         .map(|(name, value)| env_var(name, value))
         .collect()
+}
+
+/// Without one known name for all hosts, the libraries choose.
+fn use_host_interface(template: &Template, variables: &mut Vec<collectives::Variable>) {
+    let is_interface = |name: &str| name.ends_with("_SOCKET_IFNAME");
+    let Some(interface) = node_interface(template) else {
+        return variables.retain(|(name, _)| !is_interface(name));
+    };
+
+    for (_, value) in variables.iter_mut().filter(|(name, _)| is_interface(name)) {
+        *value = value.replace("eth0", interface);
+    }
+}
+
+fn node_interface<'a>(template: &Template<'a>) -> Option<&'a str> {
+    let c = template.input.compilation;
+    if !c.design.cluster.supplier(Component::Hosts).is_bundle() {
+        return None;
+    }
+
+    let mut names = template.pool.hosts.iter().map(|host| {
+        let network = c.topology.node_network_of(&c.design, *host)?;
+        Some(c.topology.address_on(*host, network)?.interface.as_str())
+    });
+    let first = names.next()??;
+    names.all(|name| name == Some(first)).then_some(first)
 }
 
 /// Whether a job can fail without the variable. It would override the same one from `envFrom`.

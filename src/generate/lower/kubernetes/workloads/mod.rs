@@ -169,8 +169,10 @@ fn job(
 ) -> Document {
     let (input, w) = (template.input, template.workload);
     let design = input.design();
-    let ignores_evictions = design.lock.has(Defaults::FREE_DRAINS)
+    let may_ignore_evictions = design.lock.has(Defaults::FREE_DRAINS)
         || w.queue.is_some() && design.scheduler().eviction == Eviction::DeletesPods;
+    let ignores_evictions = may_ignore_evictions && !design.runs_once(w);
+    let is_indexed = completions > 1 && design.lock.has(Defaults::LITERAL_JOBS);
 
     let writes_defaults = design.adds(Addition::WrittenDefaults);
     let has_counts =
@@ -178,6 +180,7 @@ fn job(
 
     let spec = JobSpec {
         pod_failure_policy: ignores_evictions.then(|| training::on_eviction("Ignore")),
+        completion_mode: is_indexed.then(|| "Indexed".into()),
         completions: has_counts.then(|| int(completions)),
         parallelism: has_counts.then(|| int(parallelism)),
         backoff_limit: Some(int(w.restarts)),

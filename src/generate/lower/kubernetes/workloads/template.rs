@@ -6,9 +6,10 @@ use super::super::rdma::ports_of;
 use super::super::storage;
 use super::Input;
 use super::pod::Devices;
-use crate::language::design::{Addition, Pool, PoolId, Rdma, Workload};
+use crate::language::design::{Addition, Defaults, Pool, PoolId, Rdma, Workload};
 use crate::plan::nodes::PodShape;
 use crate::plan::nodes::final_pod::{FinalPod, Rails};
+use crate::plan::nodes::rack_nvlink::RackNvlink;
 use crate::plan::nodes::resources::RailPort;
 
 /// The inputs for building the pod template of a workload or role.
@@ -55,6 +56,17 @@ impl<'a> Template<'a> {
     /// Whether the pod gets RDMA ports.
     pub(super) fn uses_rdma(&self) -> bool {
         self.described.rails == Rails::Added
+    }
+
+    /// Whether the pod's variables and resolver are those for the host network.
+    pub(super) fn adapts_to_host_network(&self) -> bool {
+        self.workload.uses_host_network()
+            && self.input.design().lock.has(Defaults::VARIABLES_OF_ALL_LIBRARIES)
+    }
+
+    pub(super) fn rack_nvlink(&self) -> RackNvlink {
+        let gpus = self.described.gpus.count as i64;
+        RackNvlink::of(self.input.design(), self.pool, self.workload.nodes, gpus)
     }
 
     /// The pool's RDMA ports, in rail order.

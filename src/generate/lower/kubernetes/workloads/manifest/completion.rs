@@ -203,6 +203,11 @@ impl Completion<'_> {
             nodes: written.gang(),
             gpus: pod.gpus.count as i64,
             rdma: true,
+            pod: written
+                .pods
+                .node
+                .is_on("spec.hostNetwork")
+                .then(|| json!({ "hostNetwork": true })),
             env: stated_variables(input, self.object, target.container),
             at: declared.at.clone(),
             ..test_pod::workload(c, id, &self.object.home, &name)

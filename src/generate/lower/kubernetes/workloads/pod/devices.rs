@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::Template;
 use super::volumes::{memory, shared_memory};
-use crate::generate::lower::kinds::{StringMap, string_map};
+use crate::generate::lower::kinds::{StringMap, env_var, string_map};
 use crate::generate::lower::kubernetes::gpu::{Claims, claims};
 use crate::generate::lower::kubernetes::pods::{host_path_volume, mount};
 use crate::generate::lower::kubernetes::rdma::{
@@ -13,8 +13,10 @@ use crate::generate::lower::kubernetes::rdma::{
 };
 use crate::generate::lower::kubernetes::workloads::collectives;
 use crate::language::design::{Ipam, NetworkId, WorkloadId};
+use crate::plan::nodes::rack_nvlink::RackNvlink;
 use crate::plan::nodes::resources::RailPort;
 use crate::plan::objects::object::Document;
+use crate::plan::simulate::fabric_variables::without_rack_nvlink;
 
 /// The Multus annotation that lists a pod's secondary networks.
 const NETWORKS: &str = "k8s.v1.cni.cncf.io/networks";
@@ -75,6 +77,9 @@ impl Template<'_> {
         if self.uses_rdma() {
             env.extend(collectives::environment(self));
             env.extend(self.topology_env());
+        }
+        if self.rack_nvlink() == RackNvlink::Disabled {
+            env.extend(without_rack_nvlink().map(|(name, value)| env_var(name, value)));
         }
 
         Devices {

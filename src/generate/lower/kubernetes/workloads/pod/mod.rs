@@ -22,7 +22,7 @@ use super::super::scheduling;
 use super::PART_OF;
 use super::template::Template;
 use crate::language::design::{Addition, Defaults, Level, gpu_choice};
-use crate::plan::flows::callable_label;
+use crate::plan::flows::{callable_label, is_selected};
 use crate::plan::nodes::levels;
 use crate::plan::objects::kinds::tolerations;
 use crate::support::base::quantity::to_f64;
@@ -58,6 +58,7 @@ impl Template<'_> {
                     .collect(),
             ),
             termination_grace_period_seconds: self.grace_seconds(),
+            dns_policy: self.adapts_to_host_network().then(|| "ClusterFirstWithHostNet".into()),
             host_ipc: self.described.privileges.devices.shares_ipc.then_some(true),
             affinity: self.affinity(),
             security_context: self.described.privileges.group.map(fs_group_context),
@@ -182,11 +183,24 @@ impl Template<'_> {
         let annotations =
             merged(self.workload.annotations.clone(), merged(self.annotations(), topology));
         let metadata = ObjectMeta {
-            labels: Some(merged(self.stated_labels(), labels)),
+            labels: Some(self.with_stated_labels(labels)),
             annotations: (!annotations.is_empty()).then_some(annotations),
             ..Default::default()
         };
         PodTemplateSpec { metadata: Some(metadata), spec: Some(pod) }
+    }
+
+    /// A stated label replaces a generated one only if no selector needs that.
+    fn with_stated_labels(&self, mut generated: StringMap) -> StringMap {
+        let (design, stated) = (self.input.design(), self.stated_labels());
+        for (key, value) in &stated {
+            if key.starts_with("app.kubernetes.io/")
+                && !is_selected(design, self.declared, key, value)
+            {
+                generated.remove(key);
+            }
+        }
+        merged(stated, generated)
     }
 
     /// With the extra `tuning`, the pods also keep the labels of their controller.

@@ -93,7 +93,7 @@ impl Template<'_> {
     }
 
     fn explain_resources(&self, mut document: Document, container: &str) -> Document {
-        if self.millicores() > i128::from(self.workload.cpu * 1000 + self.workload.cpu_fraction) {
+        if self.millicores() > i128::from(self.workload.stated_requests().0) {
             document = document.because(
                 &format!("{container}/resources/requests/cpu"),
                 "Raised in proportion to the claimed devices, because Kueue does not count them \

@@ -31,7 +31,7 @@ pub(super) fn rendezvous(template: &Template, job: &str) -> Vec<EnvVar> {
 pub(super) fn gang(template: &Template, job_name: &'static str, container: &str) -> JobSetSpec {
     JobSetSpec {
         network: network(template.workload),
-        failure_policy: failure_policy(template.workload, job_name),
+        failure_policy: failure_policy(template, job_name),
         success_policy: SuccessPolicy { operator: "All" },
         replicated_jobs: vec![replicated_job(template, job_name, container)],
     }
@@ -45,11 +45,12 @@ fn network(workload: &Workload) -> Network {
     }
 }
 
-fn failure_policy(workload: &Workload, job_name: &'static str) -> FailurePolicy {
+fn failure_policy(template: &Template, job_name: &'static str) -> FailurePolicy {
+    let runs_once = template.input.design().runs_once(template.workload);
     FailurePolicy {
-        max_restarts: workload.restarts,
+        max_restarts: template.workload.restarts,
         restart_strategy: "BlockingRecreate",
-        rules: vec![disruption_rule(job_name)],
+        rules: if runs_once { Vec::new() } else { vec![disruption_rule(job_name)] },
     }
 }
 
@@ -95,7 +96,7 @@ pub(super) fn explain(template: &Template, document: Document, at: &str) -> Docu
             "Deletes all old pods first, so that ranks from the previous run cannot join the new \
             run.",
         )
-        .because(
+        .because_if_set(
             &format!("{at}/failurePolicy/rules/0"),
             "Restarts caused by a drained or lost node do not count toward maxRestarts.",
         )

@@ -6,12 +6,13 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::core::v1::{Container, EnvVar};
 
 use super::super::super::super::kinds::kubeflow::{MPIJob, MpiJobSpec, ReplicaSpec};
-use super::super::super::super::kinds::{non_empty, strings};
+use super::super::super::super::kinds::strings;
 use super::super::super::super::object::Document;
 use super::super::super::scheduling;
 use super::super::pod_blocks::merged_container;
 use super::super::template::Template;
 use super::{processes_per_node, replicas, run_policy, torchrun};
+use crate::language::design::launch::{Launch, Launcher};
 use crate::language::design::{Defaults, Scheduler, Workload};
 use crate::support::base::compact::map_of;
 
@@ -35,47 +36,117 @@ fn is_root(workload: &Workload) -> bool {
 /// `torchrun` uses the launcher for rendezvous and gets its node rank from `mpirun`.
 pub(super) fn rendezvous(template: &Template) -> Vec<EnvVar> {
     let name = &template.workload.name;
-    if !template.workload.starts(&["torchrun"]) {
+    if launch(template).launcher() != Some(Launcher::Torchrun) {
         return Vec::new();
     }
     torchrun(template, format!("{name}-launcher.{name}"))
 }
 
-/// The launcher command. An MPI launch command is used unchanged. Any other command is wrapped in
-/// `mpirun`, which forwards the environment. `torchrun` is started once per node.
-fn launch(workload: &Workload, variables: impl Iterator<Item = String>) -> Vec<String> {
-    let command = &workload.command;
-    if command.is_empty() || workload.starts(&["mpiexec", "horovodrun"]) {
-        return command.clone();
-    }
-    // torchrun starts the ranks within each node.
-    let torchrun = workload.starts(&["torchrun"]);
+/// Older defaults see `torchrun` only at the start of the command.
+fn launch(template: &Template) -> Launch {
+    let launch = template.workload.launch();
+    let is_hidden_torchrun =
+        launch.launcher() == Some(Launcher::Torchrun) && !template.workload.starts(&["torchrun"]);
+    if is_hidden_torchrun && !is_prepared(template) { Launch::Plain } else { launch }
+}
+
+fn is_prepared(template: &Template) -> bool {
+    template.input.design().lock.has(Defaults::PREPARED_LAUNCH)
+}
+
+fn mpirun_options(template: &Template, variables: impl Iterator<Item = String>) -> Vec<String> {
     // Remote ranks get the environment of sshd, not that of the container.
-    let forwarded = variables
-        .chain(strings(["PATH", "LD_LIBRARY_PATH"]))
-        .flat_map(|name| ["-x".to_owned(), name])
-        .chain(is_root(workload).then(|| "--allow-run-as-root".into()));
-    if workload.starts(&["mpirun"]) {
-        return [&command[..1], &forwarded.collect::<Vec<_>>(), &command[1..]].concat();
+    let mut options = Vec::new();
+    for name in variables.chain(strings(["PATH", "LD_LIBRARY_PATH"])) {
+        options.extend(["-x".to_owned(), name]);
     }
-    mpirun(torchrun)
-        .into_iter()
-        .chain(forwarded)
-        .chain(rank_wrapper(torchrun))
-        .chain(command.iter().cloned())
-        .collect()
+
+    if is_root(template.workload) {
+        options.push("--allow-run-as-root".into());
+    }
+    if let Some(of_ssh) = client_options(template) {
+        options.extend(strings(["--mca", "plm_rsh_args", &of_ssh]));
+    }
+    options
 }
 
-/// The `mpirun` prefix that starts a command once per GPU or once per node.
-fn mpirun(once_per_node: bool) -> Vec<String> {
-    let mapping = ["--map-by", "ppr:1:node"].into_iter().filter(|_| once_per_node);
-    strings(["mpirun", "--bind-to", "none"].into_iter().chain(mapping))
+/// An ordinary image would ask whether to trust a worker, whose key is new for each job.
+const TRUST_WORKERS: &str = "-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null";
+
+/// Extends the SSH options of the command. With a space in them, a script has them in quotes.
+fn trust_workers(template: &Template, launcher: &mut Container) {
+    let Some(stated) = template.workload.ssh_options() else { return };
+    let is_extensible = !stated.is_variable && stated.text.contains(' ');
+    if !is_extensible || !is_root(template.workload) || !is_prepared(template) {
+        return;
+    }
+
+    for item in launcher.command.iter_mut().chain(&mut launcher.args).flatten() {
+        let start = if *item == stated.text { Some(0) } else { item.find("plm_rsh_args") };
+        let Some(start) = start else { continue };
+        if let Some(offset) = item[start..].find(&stated.text) {
+            item.insert_str(start + offset + stated.text.len(), &format!(" {TRUST_WORKERS}"));
+        }
+    }
 }
 
-/// Passes the MPI rank to `torchrun` as its node rank.
-fn rank_wrapper(torchrun: bool) -> Vec<String> {
-    let shell = ["sh", "-c", "PET_NODE_RANK=$OMPI_COMM_WORLD_RANK exec \"$0\" \"$@\""];
-    strings(shell.into_iter().filter(|_| torchrun))
+/// Only the command line overrides the operator's variable, and it can have the option only once.
+fn client_options(template: &Template) -> Option<String> {
+    let stated = template.workload.ssh_options();
+    if !is_prepared(template) || stated.as_ref().is_some_and(|options| !options.is_variable) {
+        return None;
+    }
+
+    let mut options = Vec::from_iter(stated.as_ref().map(|options| options.text.clone()));
+    if is_root(template.workload) {
+        options.push(TRUST_WORKERS.into());
+    }
+    (!options.is_empty()).then(|| options.join(" ") + " -o ConnectionAttempts=10")
+}
+
+/// Gives the options to the command's own `mpirun`, or wraps a command that has no MPI launcher.
+fn add_mpirun(container: &mut Container, launch: &Launch, options: Vec<String>) {
+    let Some(command) = &mut container.command else { return };
+
+    match launch {
+        Launch::Item(Launcher::Mpirun, index) => {
+            let (items, index) = item_list(command, &mut container.args, *index);
+            items.splice(index + 1..index + 1, options);
+        }
+        Launch::Script(Launcher::Mpirun, index, ends) => {
+            let words = options.iter().map(|word| shlex::try_quote(word).unwrap_or_default());
+            let text = format!(" {}", Vec::from_iter(words).join(" "));
+            let (items, index) = item_list(command, &mut container.args, *index);
+            for end in ends.iter().rev() {
+                items[index].insert_str(*end, &text);
+            }
+        }
+        _ => {
+            let wrapper = match launch.launcher() {
+                Some(Launcher::Mpirun | Launcher::OtherMpi) => return,
+                Some(Launcher::Torchrun) => [strings(ONCE_PER_NODE), options, strings(NODE_RANK)],
+                None => [Vec::new(), options, Vec::new()],
+            };
+            let mpirun = strings(["mpirun", "--bind-to", "none"]);
+            command.splice(..0, mpirun.into_iter().chain(wrapper.concat()));
+        }
+    }
+}
+
+/// torchrun starts the ranks within each node.
+const ONCE_PER_NODE: [&str; 2] = ["--map-by", "ppr:1:node"];
+const NODE_RANK: [&str; 3] = ["sh", "-c", "PET_NODE_RANK=$OMPI_COMM_WORLD_RANK exec \"$0\" \"$@\""];
+
+/// The list that has an item of `command` and `args`, and the item's index in that list.
+fn item_list<'a>(
+    command: &'a mut Vec<String>,
+    args: &'a mut Option<Vec<String>>,
+    index: usize,
+) -> (&'a mut Vec<String>, usize) {
+    match index.checked_sub(command.len()) {
+        Some(index) => (args.get_or_insert_default(), index),
+        None => (command, index),
+    }
 }
 
 /// Builds the MPIJob for a training workload.
@@ -85,7 +156,7 @@ pub(super) fn lower(template: &Template) -> Document {
         slots_per_worker: processes_per_node(template),
         run_launcher_as_worker: true,
         ssh_auth_mount_path: if is_root(w) { "/root/.ssh" } else { SSH_DIR },
-        run_policy: run_policy(w.restarts),
+        run_policy: run_policy(template, w.restarts),
         mpi_replica_specs: roles(template),
     };
     let mut job = template.input.workload_object(w, MPIJob { spec, ..Default::default() });
@@ -130,7 +201,9 @@ fn launcher(template: &Template) -> Container {
     let mut launcher = template.container("launcher");
     let merged = merged_container(template.workload, launcher.clone());
     let variables = merged.env.into_iter().flatten().map(|variable| variable.name);
-    launcher.command = non_empty(launch(template.workload, variables));
+    let options = mpirun_options(template, variables);
+    add_mpirun(&mut launcher, &launch(template), options);
+    trust_workers(template, &mut launcher);
 
     let waits =
         template.workload.nodes > 1 && template.input.design().lock.has(Defaults::MPI_WAITS);
@@ -149,21 +222,19 @@ fn worker(template: &Template) -> Container {
         ["-f", "/home/mpiuser/.sshd_config"]
     };
     let mut command = strings(["/usr/sbin/sshd", "-De"].into_iter().chain(options));
-    if template.input.design().lock.has(Defaults::STATED_SSH_PORT) {
-        command
-            .extend(ssh_port(template.workload).into_iter().flat_map(|own| strings(["-p", own])));
+
+    // On the host's network, port 22 belongs to the node.
+    let port = template.workload.ssh_options().and_then(|options| options.port());
+    if let Some(port) = port
+        && template.input.design().lock.has(Defaults::STATED_SSH_PORT)
+    {
+        command.extend(["-p".into(), port.to_string()]);
     }
 
+    // An ordinary image has neither this directory nor a host key.
+    if is_root(template.workload) && is_prepared(template) {
+        command.splice(..0, strings(["sh", "-c", "mkdir -p /run/sshd; exec \"$0\" \"$@\""]));
+        command.extend(strings(["-h", "/root/.ssh/id_rsa"]));
+    }
     Container { command: Some(command), args: None, ..template.container("worker") }
-}
-
-/// The port in Open MPI's options for SSH. On the host's network, port 22 belongs to the node.
-fn ssh_port(workload: &Workload) -> Option<&str> {
-    let mut words = workload.command.iter().chain(&workload.args);
-    let in_command = words.find(|word| *word == "plm_rsh_args").and_then(|_| words.next());
-    let variable = workload.env.iter().find(|(name, _)| name == "OMPI_MCA_plm_rsh_args");
-
-    let mut options = in_command.or(variable.map(|(_, value)| value))?.split_whitespace();
-    options.find(|option| *option == "-p")?;
-    options.next().filter(|port| port.parse::<u16>().is_ok())
 }

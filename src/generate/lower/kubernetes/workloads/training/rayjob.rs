@@ -14,8 +14,10 @@ use crate::language::design::Defaults;
 use crate::plan::flows::selects_by_name;
 use crate::plan::objects::kinds::StringMap;
 
-/// How long logs remain available after the job finishes.
-const TTL_SECONDS: i64 = 600;
+/// How long the Ray cluster keeps its GPUs after the job finishes.
+fn ttl_seconds(template: &Template) -> i64 {
+    if template.input.design().lock.has(Defaults::LITERAL_JOBS) { 0 } else { 600 }
+}
 
 /// Builds the RayJob for a training workload.
 pub(super) fn lower(template: &Template) -> Document {
@@ -52,7 +54,7 @@ fn spec(template: &Template) -> RayJobSpec {
         submission_mode: "HTTPMode",
         backoff_limit: template.workload.restarts,
         shutdown_after_job_finishes: true,
-        ttl_seconds_after_finished: TTL_SECONDS,
+        ttl_seconds_after_finished: ttl_seconds(template),
         ray_cluster_spec: cluster(template),
     }
 }

@@ -1,0 +1,260 @@
+//! Every pod of the design, whether a form, a role or a manifest describes it.
+
+use std::borrow::Cow;
+use std::cell::OnceCell;
+use std::sync::Arc;
+
+use super::Context;
+use super::manifest_query::{ManifestPods, gpus};
+use super::projection::origin;
+use crate::k8s::manifests::Pods;
+use crate::k8s::manifests::yaml::Node;
+use crate::language::design::{Origin, Pool, PoolId, QueueId, Workload, WorkloadWord};
+use crate::plan::nodes::PodShape;
+use crate::plan::nodes::admission::queue_of;
+use crate::plan::nodes::final_pod::Written;
+use crate::plan::nodes::final_pod::containers::{Author, Container, Containers, Part};
+use crate::plan::nodes::resources::is_gpu;
+use crate::support::base::{Diagnostic, Quantity, Span};
+
+/// Equal pods: those of a workload, of one of its roles, or of one template of a manifest.
+pub(super) struct Pod<'a> {
+    /// The declaration of the pods, or of their manifest.
+    pub workload: &'a Workload,
+    pub shape: &'a PodShape,
+    /// For a manifest, the pool of the first node that can run the pods.
+    pub pool_id: PoolId,
+    pub pool: &'a Pool,
+    /// The GPUs, MIG instances or shares of one pod.
+    pub gpus: i64,
+    /// The number of these pods that start together.
+    pub nodes: i64,
+    pub source: Source<'a>,
+    of_manifest: OnceCell<Origin>,
+}
+
+#[expect(clippy::large_enum_variant, reason = "a box would cost every pod an allocation")]
+pub(super) enum Source<'a> {
+    /// The workload, or the part of it that runs one role.
+    Generated(Cow<'a, Workload>),
+    Written(ManifestPods<'a>),
+}
+
+impl<'a> Context<'a> {
+    pub(super) fn pods(&self) -> Vec<Pod<'a>> {
+        let mut all = self.generated_pods();
+        if !self.has_design() {
+            return all;
+        }
+
+        for group in self.manifest_pods().filter(|group| group.workload.sound) {
+            let Some(host) = group.shape.candidates.first() else { continue };
+            let Some(pool) = self.nodes.pool_of_host[*host] else { continue };
+            let nodes = if group.pods.together { group.pods.count.max(1) } else { 1 };
+            all.push(self.pod(group.workload, group.shape, pool, nodes, Source::Written(group)));
+        }
+        all
+    }
+
+    /// For a rule whose counterpart checks the manifests.
+    pub(super) fn generated_pods(&self) -> Vec<Pod<'a>> {
+        let mut all = Vec::new();
+        for (id, workload, _) in self.workloads() {
+            let Some(pool) = self.design.pool_of(workload) else { continue };
+            if workload.word() == WorkloadWord::Manifest {
+                continue;
+            }
+
+            // The other shapes of a workload without roles are equal jobs.
+            let has_roles = !workload.roles().is_empty();
+            let parts = if has_roles { workload.parts() } else { vec![Cow::Borrowed(workload)] };
+            for (part, shape) in parts.into_iter().zip(&self.nodes.pods[id]) {
+                all.push(self.pod(workload, shape, pool, part.nodes, Source::Generated(part)));
+            }
+        }
+        all
+    }
+
+    fn pod(
+        &self,
+        workload: &'a Workload,
+        shape: &'a PodShape,
+        pool_id: PoolId,
+        nodes: i64,
+        source: Source<'a>,
+    ) -> Pod<'a> {
+        let (pool, gpus) = (&self.design.pools[pool_id], gpus(shape) as i64);
+        Pod { workload, shape, pool_id, pool, gpus, nodes, source, of_manifest: OnceCell::new() }
+    }
+}
+
+impl Pod<'_> {
+    pub fn name(&self) -> &str {
+        match &self.source {
+            Source::Generated(part) => &part.name,
+            Source::Written(group) => &group.object.name,
+        }
+    }
+
+    pub fn subject(&self) -> String {
+        match &self.source {
+            Source::Generated(part) => part.subject(),
+            Source::Written(group) => format!("{} `{}`", group.object.kind, group.object.name),
+        }
+    }
+
+    /// The source locations, under the names of a workload's fields.
+    pub fn at(&self) -> &Origin {
+        match &self.source {
+            Source::Generated(_) => &self.workload.at,
+            Source::Written(group) => self.of_manifest.get_or_init(|| manifest_origin(group)),
+        }
+    }
+
+    /// The path of the field that sets a value for these pods, such as `role.decode.cpu` for `cpu`.
+    pub fn path(&self, field: &str) -> String {
+        let Source::Generated(part) = &self.source else { return field.into() };
+        if field == "gpus" && part.slice.is_some() {
+            return "gpu.count".into();
+        }
+
+        let role = part.as_role.as_ref().map(|role| role.name.replace('-', "_"));
+        let of_role = role.map(|role| format!("role.{role}.{field}"));
+        of_role.filter(|path| part.at.set(path).is_some()).unwrap_or_else(|| field.into())
+    }
+
+    pub fn span(&self, field: &str) -> Span {
+        self.at().field(&self.path(field))
+    }
+
+    /// The workload or the role, unless a manifest has the pods.
+    pub fn part(&self) -> Option<&Workload> {
+        match &self.source {
+            Source::Generated(part) => Some(part),
+            Source::Written(_) => None,
+        }
+    }
+
+    /// Before version 0.9.0, several rules did not count MIG instances.
+    pub fn dated(&self, diagnostic: Diagnostic) -> Diagnostic {
+        let has_instances = self.part().is_some_and(|part| part.slice.is_some());
+        if has_instances { diagnostic.since("0.9.0") } else { diagnostic }
+    }
+
+    /// Like [`Self::dated`], for a rule that did not see roles either.
+    pub fn dated_with_roles(&self, diagnostic: Diagnostic) -> Diagnostic {
+        let is_role = self.part().is_some_and(|part| part.as_role.is_some());
+        if is_role { diagnostic.since("0.9.0") } else { self.dated(diagnostic) }
+    }
+
+    pub fn queue(&self, cx: &Context) -> Option<QueueId> {
+        match &self.source {
+            Source::Generated(part) => part.queue,
+            Source::Written(group) => queue_of(cx.design, group.workload, group.object),
+        }
+    }
+
+    /// The fewest replicas that a service ever has. `None` for a job.
+    pub fn lasting_replicas(&self) -> Option<i64> {
+        match &self.source {
+            Source::Generated(part) => {
+                let fewest = part.autoscale().first().map_or(part.replicas, |scale| scale.min);
+                part.is_served().then_some(fewest)
+            }
+            Source::Written(ManifestPods { pods, .. }) => {
+                (!pods.end() && !pods.together).then_some(pods.count.max(1))
+            }
+        }
+    }
+
+    /// The number of GPU pods that run together, in all templates of an object.
+    pub fn gang(&self, cx: &Context) -> i64 {
+        let Source::Written(ManifestPods { object, pods, .. }) = self.source else {
+            return self.nodes;
+        };
+        let Some(manifest) = cx.manifests.first().filter(|_| pods.together) else { return 1 };
+        Written { manifests: cx.manifests, manifest, object, pods }.gang()
+    }
+
+    pub fn uses_host_network(&self) -> bool {
+        match &self.source {
+            Source::Generated(part) => part.uses_host_network(),
+            Source::Written(group) => group.spec().is_on("hostNetwork"),
+        }
+    }
+
+    /// The containers of each pod that differs from the others.
+    pub fn containers(&self, cx: &Context) -> Vec<Containers> {
+        match &self.source {
+            Source::Generated(part) => {
+                let part = Part { declared: self.workload, part };
+                Containers::generated(cx.design, self.pool, part, self.shape)
+            }
+            Source::Written(group) => {
+                vec![Containers::written(cx.design, group.object, group.pods)]
+            }
+        }
+    }
+
+    /// Names a container, or only the workload if that is the one which does its work.
+    pub fn subject_of(&self, container: &Container) -> String {
+        match container.author {
+            Author::Fields | Author::Manifest => self.subject(),
+            _ => format!("container `{}` of {}", container.name, self.subject()),
+        }
+    }
+
+    /// The size of `/dev/shm` and its place, if the pod states one.
+    pub fn shared_memory(&self) -> Option<(Quantity, Span)> {
+        let at = self.at().set("shm")?;
+        let pods = match &self.source {
+            Source::Generated(part) => return Some((part.shm?, at)),
+            Source::Written(group) => group.pods,
+        };
+
+        // Charts often set the size to the limit, which means "no further limit".
+        let size = shared_memory(pods)?.amount("emptyDir.sizeLimit")?;
+        let is_limit = size > 0 && Some(size) != memory_limit(pods);
+        is_limit.then(|| (Quantity::bytes(size / 1000), at))
+    }
+
+    pub fn memory_limit(&self, cx: &Context) -> Option<Quantity> {
+        let thousandths = match &self.source {
+            Source::Written(group) => memory_limit(group.pods)?,
+            Source::Generated(part) if part.pod_blocks().is_empty() => {
+                return Some(part.memory_limit());
+            }
+            Source::Generated(_) => self.containers(cx).first()?.main()?.limit("memory")?,
+        };
+        Some(Quantity::bytes(thousandths / 1000))
+    }
+}
+
+fn memory_limit(pods: &Pods) -> Option<i128> {
+    let (containers, _) = pods.containers();
+    containers.iter().map(|container| container.amount("resources.limits.memory")).sum()
+}
+
+fn shared_memory(pods: &Pods) -> Option<&Arc<Node>> {
+    let mut mounts = pods.node.all("spec.containers.*.volumeMounts.*");
+    let mount = mounts.find(|mount| mount.str("mountPath") == "/dev/shm")?;
+    pods.node.named("spec.volumes", mount.str("name"))
+}
+
+pub(super) fn manifest_origin(group: &ManifestPods) -> Origin {
+    let (spec, count) = (group.spec(), group.count_span());
+    let mut fields = vec![
+        ("gpus", group.pods.asked_at(is_gpu)),
+        ("nodes", count),
+        ("replicas", count),
+        ("mount", spec.span_at("volumes")),
+        ("env", spec.span_at("containers.0.env")),
+    ];
+    for prefix in ["cpu", "memory", "hugepages"] {
+        fields.push((prefix, group.pods.asked_at(|name| name.starts_with(prefix))));
+    }
+    if let Some(volume) = shared_memory(group.pods) {
+        fields.push(("shm", volume.span_at("emptyDir.sizeLimit")));
+    }
+    origin(group.object, fields)
+}

@@ -1,0 +1,85 @@
+use crate::language::design::{Defaults, Rdma};
+use crate::plan::nodes::resources::ports;
+use crate::rules::pods::{Pod, Source};
+use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity, Span};
+
+pub static RULE: Rule = Rule {
+    code: "AIC0908",
+    severity: Severity::Warning,
+    summary: "RDMA pod in the host network lacks its rails or its interface",
+    since: "0.9.0",
+    check: Plain(check),
+    on_manifests: &[AsPods, AfterBlocks],
+    ..rule!("rdma-in-host-network")
+};
+
+fn check(cx: &Context, report: &mut Report) {
+    for pod in cx.pods().iter().filter(|pod| pod.uses_host_network()) {
+        let Some(host) = pod.pool.hosts.first() else { continue };
+        let rails = ports(cx.design, pod.pool, *host);
+        if pod.shape.requests.keys().any(|name| rails.contains_key(name)) {
+            report.extend(unconfigured_rails(cx, pod));
+            report.extend(missing_interface(cx, pod));
+        }
+    }
+}
+
+fn host_network_span(pod: &Pod) -> Span {
+    match &pod.source {
+        Source::Written(group) => group.spec().span_at("hostNetwork"),
+        Source::Generated(part) => {
+            let blocks = part.pod_blocks();
+            let stated = blocks.iter().rfind(|block| block.value.get("hostNetwork").is_some());
+            stated.map_or(part.at.head, |block| block.span("/hostNetwork"))
+        }
+    }
+}
+
+/// No CNI plugin runs for such a pod. A physical InfiniBand port works without one, and so does a
+/// RoCE port on which the host has an address.
+fn unconfigured_rails(cx: &Context, pod: &Pod) -> Option<Diagnostic> {
+    let rdma = pod.pool.rdma.as_ref()?;
+    let is_ethernet = rdma.fabrics.iter().any(|id| cx.design.fabrics[*id].is_ethernet());
+    let needs_plugin = match rdma.mode {
+        Rdma::Sriov { .. } => true,
+        Rdma::HostDevice | Rdma::Dra => is_ethernet,
+        Rdma::Shared { .. } => is_ethernet && lacks_rail_addresses(cx, pod),
+        _ => false,
+    };
+    if !needs_plugin {
+        return None;
+    }
+
+    let message = format!("nothing configures the rails of {} in the host network", pod.subject());
+    Some(
+        RULE.diagnostic(message)
+            .at(host_network_span(pod), "no CNI plugin runs for this pod")
+            .at(pod.pool.at.field("rdma"), "sets up the ports only for the pod network")
+            .help("remove `hostNetwork`"),
+    )
+}
+
+/// The addresses of hosts that the bundle does not install are unknown.
+fn lacks_rail_addresses(cx: &Context, pod: &Pod) -> bool {
+    let mut rails = cx.networks().filter(|(_, network)| network.rail.is_some());
+    cx.design.installs_cluster()
+        && rails.all(|(id, _)| cx.topology.address_on(pod.pool.hosts[0], id).is_none())
+}
+
+/// Older defaults name the interface of the pod network.
+fn missing_interface(cx: &Context, pod: &Pod) -> Option<Diagnostic> {
+    let is_stated = pod.part()?.env.iter().any(|(name, _)| name == "NCCL_SOCKET_IFNAME");
+    if is_stated || cx.design.lock.has(Defaults::VARIABLES_OF_ALL_LIBRARIES) {
+        return None;
+    }
+
+    let message = format!("NCCL in {} can be bound to `eth0` in the host network", pod.subject());
+    Some(
+        RULE.diagnostic(message)
+            .at(host_network_span(pod), "the pod has its host's interfaces")
+            .help(
+                "set `NCCL_SOCKET_IFNAME` and `GLOO_SOCKET_IFNAME`, or run `aic lock --defaults`",
+            ),
+    )
+}

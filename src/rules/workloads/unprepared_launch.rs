@@ -1,0 +1,140 @@
+use crate::language::design::launch::{Launch, Launcher};
+use crate::language::design::{Defaults, Suggest as _, TrainingForm, Workload, WorkloadKind};
+use crate::rules::checks::named_checks;
+use crate::rules::pods::Pod;
+use crate::rules::programs::Command;
+use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::{Diagnostic, Report, Severity};
+
+pub static RULE: Rule = Rule {
+    code: "AIC1035",
+    severity: Severity::Warning,
+    summary: "job does not start or run as its fields say",
+    since: "0.9.0",
+    check: Plain(check),
+    checks: CHECKS,
+    in_yaml: Unwritable("form"),
+    ..rule!("unprepared-launch")
+};
+
+named_checks! {
+    SCRIPT = "unread-launch-script", "an MPIJob runs a script to which `aic` cannot add options";
+    REPEATED = "repeated-launcher", "a launcher starts more often than it should";
+    ROOT = "command-expects-root", "a command needs root, but runs as another user";
+    OLD = "job-of-older-defaults", "a field of a job needs `defaults 8` to have its effect";
+}
+
+const MIGRATE: &str = "run `aic lock --defaults`";
+
+fn check(cx: &Context, report: &mut Report) {
+    for pod in cx.generated_pods() {
+        let workload = pod.workload;
+        if workload.is_served() {
+            continue;
+        }
+
+        report.extend(launcher(cx, workload));
+        report.extend(needs_root(workload));
+        report.extend(of_older_defaults(cx, &pod));
+    }
+}
+
+fn is_mpi_job(workload: &Workload) -> bool {
+    workload.training().is_some_and(|job| job.form == TrainingForm::Mpijob)
+}
+
+fn launcher(cx: &Context, workload: &Workload) -> Option<Diagnostic> {
+    let (at, subject, launch) =
+        (workload.at.field("command"), workload.subject(), workload.launch());
+    let uses_mpi = matches!(launch.launcher(), Some(Launcher::Mpirun | Launcher::OtherMpi));
+
+    if !is_mpi_job(workload) {
+        let message =
+            format!("each of the {} pods of {subject} starts its own MPI job", workload.nodes);
+        return (uses_mpi && workload.is_training() && workload.nodes > 1)
+            .then(|| REPEATED.diagnostic(at, message).suggest(workload.at.edit("form", "mpijob")));
+    }
+
+    if let Launch::Unknown(script) = &launch {
+        let message =
+            format!("{subject} runs `{script}` once per GPU, which fails if it starts a launcher");
+        let help = "add the script to `files`, or start `command` with `mpirun` or `torchrun`";
+        return Some(SCRIPT.diagnostic(at, message).help(help));
+    }
+    if launch == Launch::File(Launcher::Mpirun) {
+        let message = format!("the `mpirun` in the script of {subject} gets no options from `aic`");
+        let help = "pass each variable with `-x`, or write `mpirun` in `command`";
+        return Some(SCRIPT.diagnostic(at, message).help(help));
+    }
+
+    let is_hidden =
+        launch.launcher() == Some(Launcher::Torchrun) && !workload.starts(&["torchrun"]);
+    (is_hidden && !cx.design.lock.has(Defaults::PREPARED_LAUNCH)).then(|| {
+        let message = format!("{subject} starts `torchrun` once per GPU, and not once per node");
+        REPEATED.diagnostic(at, message).help(format!("start `command` with it, or {MIGRATE}"))
+    })
+}
+
+fn needs_root(workload: &Workload) -> Option<Diagnostic> {
+    if workload.may_run_as_root() {
+        return None;
+    }
+
+    let words = Command::from_workload(workload).words();
+    let installs = |pair: &&[&str]| {
+        ["apt", "apt-get", "dnf", "yum"].contains(&pair[0])
+            && ["install", "update"].contains(&pair[1])
+    };
+    let is_set = |name: &&str| workload.env.iter().any(|(variable, _)| variable == name);
+    let sign = match words.windows(2).find(installs) {
+        Some(pair) if !words.contains(&"sudo") => pair[0],
+        // With a stated user, the option is merely superfluous.
+        _ if workload.user.is_some() => return None,
+        _ if words.contains(&"--allow-run-as-root") => "--allow-run-as-root",
+        _ => Some("OMPI_ALLOW_RUN_AS_ROOT").filter(is_set)?,
+    };
+
+    let (subject, user) = (workload.subject(), workload.user.unwrap_or(1000));
+    let message = format!("{subject} expects root for `{sign}`, but runs as user {user}");
+    Some(
+        ROOT.diagnostic(workload.at.field("command"), message).suggest(workload.at.edit("user", 0)),
+    )
+}
+
+fn of_older_defaults(cx: &Context, pod: &Pod) -> Vec<Diagnostic> {
+    let (workload, lock) = (pod.workload, &cx.design.lock);
+    let mut found = Vec::new();
+    let mut report = |field: &str, problem: &str| {
+        let message = format!("{} {problem}", workload.subject());
+        found.push(OLD.diagnostic(workload.at.field(field), message).help(MIGRATE));
+    };
+
+    if is_mpi_job(workload) && workload.nodes > 1 && !lock.has(Defaults::PREPARED_LAUNCH) {
+        if workload.user == Some(0) {
+            report("user", "needs /run/sshd and SSH host keys in its image");
+        }
+        if workload.ssh_options().is_some_and(|options| options.is_variable) {
+            report("env", "loses `OMPI_MCA_plm_rsh_args`, which the MPI Operator replaces");
+        }
+    }
+
+    let has_instances = workload.slice.is_some() && pod.gpus > 1 && workload.is_training();
+    if has_instances && !lock.has(Defaults::PROCESS_PER_INSTANCE) {
+        report("gpu.count", "starts only one process for its MIG instances");
+    }
+    if lock.has(Defaults::LITERAL_JOBS) {
+        return found;
+    }
+
+    if workload.restarts == 0 && pod.shape.controller.job_kind().ignores_evictions {
+        report("restarts", "can run again after an eviction");
+    }
+    if matches!(workload.kind, WorkloadKind::Batch { completions: 2.., .. }) {
+        let reads_index = Command::from_workload(workload).mentions("JOB_COMPLETION_INDEX")
+            || workload.file_contents.iter().any(|text| text.contains("JOB_COMPLETION_INDEX"));
+        if reads_index && cx.design.patches.is_empty() {
+            report("completions", "reads `JOB_COMPLETION_INDEX`, but its tasks have no index");
+        }
+    }
+    found
+}
