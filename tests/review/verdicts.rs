@@ -77,9 +77,10 @@ fn all_forms_list_the_losses_in_one_order() {
 fn the_script_asks_only_for_a_loss_that_is_not_accepted() {
     let root = deployed();
     change(root.path(), "auth = keys", "auth = own");
+    let kubectl = "[ $1 != config ] || exit 0; echo CALLED $1; exit 1";
     run(
         root.path(),
-        "aic build -q; mkdir bin; echo 'echo CALLED $1; exit 1' > bin/kubectl; chmod +x bin/*",
+        &format!("aic build -q; mkdir bin; echo '{kubectl}' > bin/kubectl; chmod +x bin/*"),
     );
     let roll_out = |options: &str| {
         let script = format!(
