@@ -29,7 +29,7 @@ GATEWAY_API_REPOSITORY = "https://github.com/kubernetes-sigs/gateway-api"
 # It also renders that chart in place of a remote one.
 HELM = """#!/bin/sh
 echo "$*" >>{run}/helm.log
-if [ "$1" = template ] && [ ! -d "$3" ]; then exec {helm} template "$2" {run}/chart; fi
+if [ "$1" = template ] && [ ! -f "$3/Chart.yaml" ]; then exec {helm} template "$2" {run}/chart; fi
 [ "$1 $2" = "upgrade --install" ] || exec {helm} "$@"
 name=$3
 while [ "$1" != --namespace ]; do shift; done
