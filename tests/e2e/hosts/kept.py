@@ -3,7 +3,6 @@
 import json
 import os
 from pathlib import Path
-from unittest import mock
 
 import lab
 from clusters import one_host
@@ -203,10 +202,12 @@ def control_plane_first():
 
 
 def previous_release():
-    with mock.patch.dict(os.environ, AIC=os.environ["AIC_PREVIOUS"]):
-        host = one_host()
-        aic("lock")
-        play("site.yml").says("Ready nodes: 1.")
+    # Only AIC is restored, because starting the lab adds its Helm to PATH.
+    current, os.environ["AIC"] = os.environ["AIC"], os.environ["AIC_PREVIOUS"]
+    host = one_host()
+    aic("lock")
+    play("site.yml").says("Ready nodes: 1.")
+    os.environ["AIC"] = current
 
     def state():
         files = "find /etc /opt/cni /usr/local -type f -exec cksum {} + | sort"
