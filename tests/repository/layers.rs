@@ -9,10 +9,21 @@ const PARTS: [(&str, &str); 9] = [
     ("k8s", "openapi manifests"),
     ("plan", "topology lock inventory nodes simulate objects namespaces addons flows choices"),
     ("rules", ""),
-    ("generate", "compile picture view lower bundle_rules check project bundle export"),
+    ("generate", "compile view picture lower bundle_rules check project bundle export"),
     ("observe", "evidence verify import pending"),
     ("compare", "reading differences impact losses rollout report live"),
     ("app", "inputs revision docgen lsp cli compat"),
+];
+
+/// The stages of `generate::lower`. A module may import its own stage and those before it.
+const STAGES: [&str; 7] = [
+    "artifacts Artifacts Content FolderSettings Stream kinds metrics object proxy yaml",
+    "acceptance control_plane distributions hosts install kubernetes network provision users",
+    "passes images",
+    "choices effects needs recoveries",
+    "ready",
+    "pages",
+    "existing job plan",
 ];
 
 #[derive(PartialEq, PartialOrd)]
@@ -20,20 +31,31 @@ struct Position {
     part: usize,
     /// `None` for the part itself and for its items.
     module: Option<usize>,
+    /// `None` outside `generate::lower`. Its other items are the driver, which comes last.
+    stage: Option<usize>,
 }
 
 /// `None` for a path that does not start with a part, such as a released path.
 fn position(path: &[&str]) -> Option<Position> {
     let part = PARTS.iter().position(|(name, _)| path.first() == Some(name))?;
     let module = PARTS[part].1.split_whitespace().position(|name| path.get(1) == Some(&name));
-    Some(Position { part, module })
+
+    let stage = path.strip_prefix(&["generate", "lower"]).map(|inside| {
+        let listed = inside.first().and_then(|name| stage_of(name));
+        listed.unwrap_or(STAGES.len() - 1)
+    });
+    Some(Position { part, module, stage })
 }
 
-/// `path` is relative to `src`. Comments, unit tests and compatibility aliases are exempt.
+fn stage_of(name: &str) -> Option<usize> {
+    STAGES.iter().position(|stage| stage.split(' ').any(|listed| listed == name))
+}
+
+/// `path` is relative to `src`. Comments, visibilities, unit tests and aliases are exempt.
 fn upward_imports(path: &str, source: &str) -> Vec<String> {
     static PATTERNS: std::sync::LazyLock<[Regex; 2]> = std::sync::LazyLock::new(|| {
-        [r"(?m)^ *//.*|#\[(deprecated|doc\(hidden)[^;]*;", r"(crate|super)::[\w:]*(\{[^;]*)?"]
-            .map(|pattern| Regex::new(pattern).unwrap())
+        let exempt = r"(?m)^ *//.*|pub\(in [\w:]*\)|#\[(deprecated|doc\(hidden)[^;]*;";
+        [exempt, r"(crate|super)::[\w:]*(\{[^;]*)?"].map(|pattern| Regex::new(pattern).unwrap())
     });
     let [exempt, import] = &*PATTERNS;
     let code = exempt.replace_all(source.split("#[cfg(test)]\nmod ").next().unwrap(), "");
@@ -44,6 +66,10 @@ fn upward_imports(path: &str, source: &str) -> Vec<String> {
     };
     let limit =
         position(&module).filter(is_listed).unwrap_or_else(|| panic!("add {path} to PARTS"));
+
+    if let ["generate", "lower", name, ..] = module[..] {
+        assert!(stage_of(name).is_some(), "add {path} to STAGES");
+    }
 
     let mut upward = Vec::new();
     for found in import.find_iter(&code) {
@@ -94,4 +120,15 @@ fn each_form_of_upward_import_is_detected() {
     ] {
         assert_eq!(upward_imports("plan/nodes/a.rs", source), [expected]);
     }
+}
+
+#[test]
+fn generators_import_no_later_stage() {
+    let generator = "generate/lower/network/a.rs";
+    for name in ["passes::patches", "needs::Need", "ready::lower", "pages::table", "unmirrored"] {
+        let target = format!("generate::lower::{name}");
+        let source = format!("use crate::{target};");
+        assert_eq!(upward_imports(generator, &source), [target]);
+    }
+    assert!(upward_imports(generator, "use super::super::{Artifacts, hosts};").is_empty());
 }

@@ -18,7 +18,7 @@ use serde_json::{Map, Value, json};
 use super::options::options;
 use super::{CompileArgs, Format, check, print_json, print_line};
 use crate::generate::Compilation;
-use crate::generate::lower::passes::release;
+use crate::generate::lower::recoveries::recoveries;
 use crate::generate::project::{self, Overlay, Target};
 use crate::language::design::Gateway;
 use crate::language::design::{HostId, Pool, PoolId};
@@ -79,7 +79,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         let mut compilation = compile_with_added(&target, arguments)?;
         // The objects of the workloads come from the whole design.
         if has_recovery(&compilation, arguments) {
-            release::recoveries(&compilation);
+            recoveries(&compilation);
         }
         compilation.keep_hosts_in_service();
 
@@ -136,7 +136,7 @@ fn print_report(c: &Compilation, arguments: &Arguments) -> Result<bool, String> 
     }
 
     let model = Dependencies::new(&c.design, &c.topology, &c.nodes, &c.manifests)
-        .for_reports(release::recoveries(c));
+        .for_reports(recoveries(c));
     if !arguments.failures {
         return print_failure(c, &model, arguments);
     }

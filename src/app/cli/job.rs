@@ -54,8 +54,8 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     };
     check_name(&c, id, &name)?;
 
-    let mut job = lower::kubernetes::job::run(&c, id, &name)?;
-    lower::kubernetes::job::use_queue_template(&c, id, &mut job);
+    let mut job = lower::job::run(&c, id, &name)?;
+    lower::job::use_queue_template(&c, id, &mut job);
     let shared = Vec::from_iter(job.extract_if(.., |document| is_shared(document)));
     detach_from_bundle(&c, id, &mut job)?;
     check_needs(arguments, &c, &job, &shared)?;
@@ -87,7 +87,7 @@ fn check_needs(
     candidates.retain(|other| run.iter().all(|of_run| ObjectId::of(of_run) != ObjectId::of(other)));
 
     let mut missing = Vec::new();
-    for at in lower::needs::references::needed(run, &candidates) {
+    for at in lower::artifacts::references::needed(run, &candidates) {
         let Some(id) = ObjectId::of(candidates[at]) else { continue };
         let found = present.iter().find(|object| object.id().as_ref() == Some(&id));
 
@@ -112,8 +112,7 @@ fn check_needs(
 /// The name changes with the job, so that only a changed job starts another run.
 fn default_name(c: &Compilation, id: WorkloadId) -> Result<String, String> {
     let declared = &c.design.workloads[id].name;
-    let text =
-        String::from_iter(lower::kubernetes::job::run(c, id, declared)?.iter().map(yaml::document));
+    let text = String::from_iter(lower::job::run(c, id, declared)?.iter().map(yaml::document));
     let suffix = format!("-{:08x}", xxhash_rust::xxh3::xxh3_64(text.as_bytes()) >> 32);
     let stem = &declared[..declared.len().min(LONGEST_NAME - suffix.len())];
     Ok(format!("{}{suffix}", stem.trim_end_matches('-')))
@@ -146,7 +145,7 @@ fn detach_from_bundle(c: &Compilation, id: WorkloadId, job: &mut [Document]) -> 
         return Ok(());
     }
 
-    let mut classes = lower::kubernetes::job::documents(lower::lower(c));
+    let mut classes = lower::job::documents(lower::lower(c));
     classes.retain(|document| {
         matches!(document.value["kind"].as_str(), Some("RuntimeClass" | "PriorityClass"))
     });

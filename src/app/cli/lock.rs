@@ -118,7 +118,7 @@ fn upgrade_defaults(site: &Site, old: Compilation, dry_run: bool) -> Result<i32,
     keep_pod_network(&old, &new)?;
 
     let lock = merged(&lock, &planned_lock(&new));
-    let wider = crate::generate::lower::readme::restrictions::wider_access(&old, &new);
+    let wider = crate::generate::lower::pages::restrictions::wider_access(&old, &new);
 
     let built = |c| super::sides::build_side(&site.path, site.target.clone(), c);
     // If the design already depends on the new defaults, compare with its last bundle instead.

@@ -290,5 +290,5 @@ impl<'a> Menu<'a> {
 /// The table of everything that a bundle can change on a host, as Markdown.
 #[doc(hidden)]
 pub fn host_effects() -> String {
-    crate::generate::lower::readme::host_effects::reference()
+    crate::generate::lower::pages::hosts::effects::reference()
 }

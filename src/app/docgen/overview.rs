@@ -2,8 +2,8 @@
 
 use super::{Links, Page};
 use crate::generate::Compilation;
-use crate::generate::lower::choices;
-use crate::generate::lower::readme::{cluster, table::Files};
+use crate::generate::lower::choices_of;
+use crate::generate::lower::pages::{cluster, table::Files};
 use crate::generate::picture::{fabric, gateway, overview, rack};
 use crate::language::design::{Host, HostId};
 
@@ -13,7 +13,7 @@ const MAX_LISTED: usize = 200;
 pub(super) fn page(c: &Compilation, links: &Links) -> Page {
     let design = &c.design;
     let has_plan = !c.has_errors();
-    let choices = if has_plan { choices::of(c) } else { &[] };
+    let choices = if has_plan { choices_of(c) } else { &[] };
     let cluster = cluster::Page { c, choices, files: &Files::default(), release: "" };
     let tables = if has_plan { cluster.pools() + &cluster.details() } else { String::new() };
 

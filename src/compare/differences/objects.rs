@@ -158,7 +158,7 @@ pub struct Document {
 impl Document {
     fn new(mut object: Object, location: String, host: Option<&str>) -> Self {
         // A new mark is one change of the whole bundle.
-        crate::generate::lower::passes::owner::unmark(&mut object.value);
+        crate::generate::lower::artifacts::owner::unmark(&mut object.value);
 
         let subject = match ObjectId::of(&object.value) {
             Some(id) if host.is_none() => Subject::Object(id),

@@ -105,7 +105,7 @@ pub fn of_edit([old, object]: [&Value; 2], fact: &'static Fact) -> &'static Fact
 
     let [api_version, kind] =
         ["apiVersion", "kind"].map(|key| object[key].as_str().unwrap_or_default());
-    let is_job = contents::is_job(api_version, kind);
+    let is_job = crate::generate::lower::artifacts::is_job(api_version, kind);
     let is_ignored = is_job && fact.impact == JobRestart && !contents::is_replaced(object);
     if is_ignored { SUBMITTED_ONCE } else { fact }
 }

@@ -9,7 +9,7 @@ use super::drift::Drift;
 use crate::compare::differences::fields::{Path, Step};
 use crate::compare::differences::objects::kind_of;
 use crate::generate::Compilation;
-use crate::generate::lower::needs::existing;
+use crate::generate::lower::existing;
 use crate::k8s::manifests::pods::quantity;
 use crate::language::design::{Component, HostId, Pool, PoolId, PoolRole};
 use crate::plan::nodes::format_amount;

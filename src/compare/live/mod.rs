@@ -15,7 +15,7 @@ use super::differences::objects::kind_of;
 use super::impact::{self, Impact};
 pub use super::live::drift::Drift;
 use super::live::drift::is_managed_by_aic;
-use crate::generate::lower::passes::owner;
+use crate::generate::lower::artifacts::owner;
 use crate::k8s::manifests::bundled::Object;
 use crate::k8s::manifests::identity::ObjectId;
 use crate::k8s::manifests::pods::quantity;

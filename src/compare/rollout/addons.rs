@@ -7,7 +7,7 @@ use super::{Action, Rollout, Task};
 use crate::compare::Side;
 use crate::compare::reading::releases::{Release, releases};
 use crate::generate::lower::install::replicas;
-use crate::generate::lower::users::SELECT_A_POOL;
+use crate::generate::lower::pages::queue::SELECT_A_POOL;
 use crate::k8s::manifests::bundled::Object;
 use crate::plan::addons::operators::calico::pool_name;
 use crate::support::base::compact::set_of;

@@ -2,8 +2,8 @@
 
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
+use crate::generate::lower::artifacts::patch::is_applied;
 use crate::generate::lower::object::Document;
-use crate::generate::lower::passes::patches::is_applied;
 use crate::k8s::manifests::kinds::is_cluster_wide;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::{Pool, Queue, Scheduler};

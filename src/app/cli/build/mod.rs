@@ -266,7 +266,7 @@ fn print_missing_objects(artifacts: &Artifacts, part: &Part) {
         [&selected, &others].map(|list| Vec::from_iter(list.iter().map(|object| &*object.value)));
 
     let mut needed: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for at in lower::needs::references::needed(objects, &candidates) {
+    for at in lower::artifacts::references::needed(objects, &candidates) {
         needed
             .entry(&others[at].file)
             .or_default()

@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::app::cli::check::counts;
 use crate::generate::Compilation;
 use crate::generate::bundle::Written;
-use crate::generate::lower::{choices, readme};
+use crate::generate::lower::{choices_of, pages};
 use crate::language::design::{Design, Fabric, Host, Pool, Queue, QueueId};
 use crate::plan::nodes::PodShape;
 use crate::plan::topology::{FabricPlan, nics};
@@ -98,7 +98,7 @@ fn queue_lines(c: &Compilation) -> Vec<String> {
 }
 
 fn assumptions_line(c: &Compilation) -> Option<String> {
-    let count = readme::choices::count_assumptions(choices::of(c));
+    let count = pages::choices::count_assumptions(choices_of(c));
     (count > 0).then(|| format!("  {} to check", count_of(count, "assumption")))
 }
 

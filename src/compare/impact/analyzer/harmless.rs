@@ -101,7 +101,7 @@ pub(super) fn is_inert(field: &Field) -> bool {
         [Step::Key(metadata), Step::Key(annotations), Step::Key(key)]
             if metadata == "metadata" && annotations == "annotations" =>
         {
-            let is_protection = crate::generate::lower::passes::protect::ANNOTATIONS
+            let is_protection = crate::generate::lower::artifacts::protect::ANNOTATIONS
                 .iter()
                 .any(|(name, _)| name == key);
             key.ends_with("/source")

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
+use crate::generate::lower::artifacts::patch::is_applied;
 use crate::generate::lower::object::Document;
-use crate::generate::lower::passes::patches::{Change, is_applied};
+use crate::generate::lower::passes::patches::Change;
 use crate::k8s::manifests::tree::Tree;
 use crate::k8s::manifests::{Object, kinds};
 use crate::support::base::compact::{IntoMap as _, map_of, set_of};

@@ -1,37 +1,12 @@
-//! Lists the tests that apply to a design in `tests.txt`, which `run.sh` reads, and in the README.
+//! Lists the tests that apply to a design in `tests.txt`, which `run.sh` reads.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::{etcd_hosts, has_verbs, pods, tested_pools, tests_checkpoint};
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
 use crate::language::design::{HostId, Pool, PoolId};
-use crate::support::base::compact::IntoSet as _;
-
-/// Each stage with what it does, in order. Bandwidth tests come before the burn-in, because DCGM
-/// reports false alarms on hot GPUs.
-const STAGES: [(&str, &str); 10] = [
-    (
-        "collect",
-        "Reads the facts of each host over SSH, and the nodes with `kubectl`. Changes nothing.",
-    ),
-    ("hosts", "Runs DCGM diagnostics or `amd-smi`, and an all-reduce inside each GPU host."),
-    ("disks", "Measures the kubelet's disk on each GPU host with a file of 1 GiB."),
-    ("rails", "Measures each RDMA port between pairs of hosts."),
-    ("units", "Runs an all-reduce in each leaf group."),
-    ("fabric", "Runs an all-reduce on all hosts of each pool."),
-    (
-        "storage",
-        "Writes and reads scratch files from all hosts on each shared volume's StorageClass.",
-    ),
-    ("checkpoint", "Writes and reads as much data as a checkpoint has."),
-    ("etcd", "Measures fdatasync next to the data of etcd. Writes 22 MiB."),
-    (
-        "burn-in",
-        "Repeats DCGM level 4 and the all-reduce for `HOURS` (default 24). Runs only if named.",
-    ),
-];
 
 pub(super) fn lower(c: &Compilation, artifacts: &mut Artifacts) {
     let name = |host: &HostId| &*c.design.hosts[*host].name;
@@ -53,10 +28,6 @@ pub(super) fn lower(c: &Compilation, artifacts: &mut Artifacts) {
         pool_tests(c, id, pool, &mut tests);
     }
     tests.extend(etcd_hosts(&c.design).iter().map(|host| format!("etcd {}\n", name(host))));
-    let used: BTreeSet<&str> = tests.lines().filter_map(|line| line.split(' ').next()).into_set();
-    let rows = STAGES.iter().filter(|(stage, _)| used.contains(stage));
-    let rows: String = rows.map(|(stage, what)| format!("| `{stage}` | {what} |\n")).collect();
-    artifacts.text("acceptance/README.md", include_str!("README.md").replace("STAGES\n", &rows));
     artifacts.text("acceptance/tests.txt", tests);
 }
 

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use crate::generate::Compilation;
-use crate::generate::lower::passes::release::recoveries;
+use crate::generate::lower::recoveries::recoveries;
 use crate::language::design::{Component, Extra, Origin, ShapeWord, Word as _};
 use crate::plan::choices::{Choice, Kind};
 use crate::plan::topology::Tier;

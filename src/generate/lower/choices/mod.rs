@@ -9,14 +9,6 @@ use crate::generate::Compilation;
 use crate::plan::choices::Choice;
 use crate::support::base::compact::set_of;
 
-/// The choices of a design without errors.
-pub(crate) fn of(c: &Compilation) -> &[Choice] {
-    if c.chosen.get().is_none() {
-        super::unmirrored(c);
-    }
-    c.chosen.get().map_or(&[], Vec::as_slice)
-}
-
 pub(super) fn collect(c: &Compilation, artifacts: &Artifacts) -> Vec<Choice> {
     let assumed = assumptions::all(c, artifacts);
 

@@ -13,6 +13,7 @@ use super::super::kinds::non_empty;
 use super::terraform::{Configuration, Group, groups, identifier};
 use super::{Platform, minor, set, taint};
 use crate::generate::Compilation;
+use crate::generate::lower::provision::InstallPlan;
 use crate::language::design::effects;
 use crate::language::design::{Capacity, Cni, Manager, NodeGroup, NumaPolicy, Pool};
 use crate::plan::topology::addresses::nth;
@@ -22,12 +23,12 @@ use crate::support::versions::clouds::aks_pool_name;
 pub struct Aks;
 
 impl Platform for Aks {
-    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) {
+    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) -> Option<InstallPlan> {
         artifacts.text("cluster/main.tf.json", configuration(c));
-        artifacts.text("cluster/README.md", page(c));
         for group in groups(c) {
             artifacts.declare(group.pool, &[effects::NO_OS_PATCHES]);
         }
+        None
     }
 }
 
@@ -210,26 +211,4 @@ fn kubelet(pool: &Pool) -> Option<Value> {
         value["topology_manager_policy"] = pool.numa_policy.as_str().replace('_', "-").into();
     }
     Some(value).filter(|value| *value != json!({}))
-}
-
-fn page(c: &Compilation) -> String {
-    let rdma = c.design.pools.iter().any(|p| p.rdma.is_some());
-    let mut out = format!(
-        "# Create cluster {0} on AKS\n\n```sh\nterraform init\nterraform apply -var \
-        resource_group=<group>\naz aks get-credentials --name {1} --resource-group <group>\n```\n\n\
-        - `main.tf.json` uses Terraform's JSON syntax. Keys named `//` are comments.\n- AKS does \
-        not install a GPU driver (see `gpu_driver`). The GPU Operator installs the driver and \
-        container toolkit, and makes the GPUs available to pods.\n- Changing a pool's VM size or \
-        kubelet settings replaces its nodes. Terraform shows this in the plan.\n",
-        c.design.cluster.name,
-        c.design.cluster.name.replace('_', "-"),
-    );
-    if rdma {
-        out += "- The InfiniBand ports are virtual functions that Azure provides. Pods either \
-            share them or use one exclusively. The NicClusterPolicy in kubernetes/network installs \
-            their driver.\n- Before you create the cluster, run `az feature register --name \
-            AKSInfinibandSupport --namespace Microsoft.ContainerService`, so that a pool's nodes \
-            share one InfiniBand network.\n";
-    }
-    out
 }

@@ -15,6 +15,7 @@ use super::super::object::Document;
 use super::super::yaml;
 use super::{Platform, minor, set};
 use crate::generate::Compilation;
+use crate::generate::lower::provision::InstallPlan;
 use crate::language::design::{
     Capacity, Host, HostId, NodeGroup, NodeGroupKind, Pods, Pool, PoolId, Rdma, StorageWord,
 };
@@ -26,9 +27,9 @@ use crate::plan::nodes::{NodeTaint, clouds};
 pub struct Eks;
 
 impl Platform for Eks {
-    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) {
+    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) -> Option<InstallPlan> {
         artifacts.objects("cluster/eksctl.yaml", vec![cluster(c)]);
-        artifacts.text("cluster/README.md", page(c));
+        None
     }
 }
 
@@ -232,44 +233,4 @@ fn node_config(c: &Compilation, pool: PoolId) -> Value {
         value["spec"]["instance"]["environment"]["default"][name] = text.into();
     }
     value
-}
-
-fn page(c: &Compilation) -> String {
-    let d = &c.design;
-    let efa = d.pools.iter().any(|p| p.rdma.as_ref().is_some_and(|r| r.mode == Rdma::Efa));
-    let reserved = d.hosts.iter().any(|h| h.capacity == Capacity::Reserved);
-
-    let mut out = format!(
-        "# Create cluster {} on EKS\n\n```sh\neksctl create cluster --config-file eksctl.yaml \
-        --install-nvidia-plugin=false\n```\n\n`aic rollout` prints the commands for later \
-        changes. A node group's instance type, labels and NodeConfig are \
-        immutable. To change them, create a new group and drain the old group.\n\n- The control \
-        plane needs subnets in at least two availability zones. If the hosts name only one zone, \
-        `availabilityZones` adds another. Zone names differ between accounts, so first run `aws \
-        ec2 describe-availability-zones`. If the added zone is missing, or has the ID use1-az3, \
-        usw1-az2 or cac1-az3, put one host into a second zone of your choice. A later pool \
-        must be in one of the zones with which the cluster was created.\n- The accelerated \
-        AmazonLinux2023 AMI includes the \
-        NVIDIA driver and container toolkit. The GPU Operator skips both and makes the GPUs \
-        available to pods. `--install-nvidia-plugin=false` stops eksctl from installing a second \
-        device plugin.\n",
-        d.cluster.name
-    );
-
-    if efa {
-        out += "- `efaEnabled` creates the instance type's EFA interfaces, a cluster placement \
-            group, and a security group that allows all traffic to and from itself, as EFA \
-            requires. eksctl also installs an EFA device plugin that does not tolerate this \
-            cluster's taints. Run `kubectl -n kube-system delete daemonset \
-            aws-efa-k8s-device-plugin` before you install the replacement from install/, which has \
-            the tolerations.\n- On instances with EFA, the AMI reserves 5,128 HugePages of 2 MiB. \
-            libfabric uses 5 GiB of them in each pod that requests EFA devices.\n";
-    }
-    if reserved {
-        out += "- Instances with reserved capacity start in any open Capacity Reservation that \
-            matches their type and zone. To use a targeted reservation or a Capacity Block, set \
-            `capacityReservation.capacityReservationTarget`. A Capacity Block also needs \
-            `instanceMarketOptions.marketType: capacity-block`.\n";
-    }
-    out
 }

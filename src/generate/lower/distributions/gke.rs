@@ -17,6 +17,7 @@ use super::super::object::{Document, ObjectBuilder};
 use super::terraform::{Configuration, Group, groups, identifier};
 use super::{Platform, minor, set};
 use crate::generate::Compilation;
+use crate::generate::lower::provision::InstallPlan;
 use crate::language::design::effects;
 use crate::language::design::{
     Capacity, HugePages, Manager, NodeGroup, NumaPolicy, Pods, Pool, Rdma, Sharing, SharingMode,
@@ -29,18 +30,18 @@ use crate::support::versions::clouds::{GKE_HYPERDISK, gke_accelerator};
 pub struct Gke;
 
 impl Platform for Gke {
-    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) {
+    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) -> Option<InstallPlan> {
         artifacts.text("cluster/main.tf.json", configuration(c));
         artifacts.objects("cluster/networks.yaml", networks(c));
-        artifacts.text("cluster/README.md", page(c));
         for group in groups(c) {
             artifacts.declare(group.pool, &[effects::NODE_UPGRADES]);
         }
+        None
     }
 }
 
 /// The largest number of rail ports in any pool. Each rail gets a subnet.
-fn rail_count(c: &Compilation) -> usize {
+pub(crate) fn rail_count(c: &Compilation) -> usize {
     let ports = |group: Group| rail_ports(&c.design, group.pool, group.pool.hosts[0]).len();
     groups(c).filter(on_rails).map(ports).max().unwrap_or(0)
 }
@@ -77,11 +78,12 @@ fn configuration(c: &Compilation) -> String {
 
 const NO_CHANNEL: &str =
     "No release channel is set, so that nodes are not upgraded automatically while jobs run.";
-const CHANNEL: &str = "GKE upgrades the nodes of a release channel automatically. To protect \
-    running jobs, add a maintenance exclusion with the scope \"No minor or node upgrades\".";
+pub(crate) const CHANNEL: &str = "GKE upgrades the nodes of a release channel automatically. \
+    To protect running jobs, add a maintenance exclusion with the scope \"No minor or node \
+    upgrades\".";
 
 /// Source: github.com/entigolabs/entigo-infralib, pull request 1631.
-fn has_channel(c: &Compilation) -> bool {
+pub(crate) fn has_channel(c: &Compilation) -> bool {
     c.design.lock.has(crate::language::design::Defaults::GKE_RELEASE_CHANNEL)
 }
 
@@ -360,21 +362,4 @@ fn parameters(vpc: String, vpc_subnet: String) -> GKENetworkParamSet {
 fn device(name: String) -> Network {
     let parameters_ref = Reference { group: "networking.gke.io", kind: "GKENetworkParamSet", name };
     Network { spec: NetworkSpec { kind: "Device", parameters_ref }, ..Default::default() }
-}
-
-fn page(c: &Compilation) -> String {
-    let networks =
-        if rail_count(c) > 0 { "kubectl apply --server-side -f networks.yaml\n" } else { "" };
-    format!(
-        "# Create cluster {0} on GKE\n\n```sh\nterraform init\nterraform apply -var \
-        project=<project>\ngcloud container clusters get-credentials {1} --region {2} --project \
-        <project>\n{networks}```\n\n- `main.tf.json` uses Terraform's JSON syntax. Keys named `//` \
-        are comments. If you use your own Terraform modules, copy the values from this file.\n- \
-        GKE installs the GPU driver, device plugin and metrics exporter, so the bundle has no GPU \
-        Operator. MIG and GPU sharing are node pool settings.\n- Changing a pool's machine type, \
-        image settings or networks replaces its nodes. Terraform shows this in the plan.\n",
-        c.design.cluster.name,
-        c.design.cluster.name.replace('_', "-"),
-        c.design.cluster.region.as_deref().unwrap_or("<region>"),
-    ) + &if has_channel(c) { format!("- {CHANNEL}\n") } else { String::new() }
 }

@@ -6,6 +6,7 @@ use super::super::Artifacts;
 use super::Platform;
 use super::rancher::Rancher;
 use crate::generate::Compilation;
+use crate::generate::lower::provision::InstallPlan;
 use crate::language::design::{Cni, Design};
 
 /// The k3s distribution.
@@ -38,7 +39,7 @@ fn disabled_components(design: &Design) -> Value {
 }
 
 impl Platform for K3s {
-    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) {
-        K3S.lower(c, artifacts);
+    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) -> Option<InstallPlan> {
+        Some(K3S.lower(c, artifacts))
     }
 }

@@ -16,6 +16,7 @@ use super::super::kinds::taints;
 use super::super::object::Document;
 use super::{Platform, control_plane_count, control_plane_hosts, pools};
 use crate::generate::Compilation;
+use crate::generate::lower::provision::InstallPlan;
 use crate::language::design::{Cluster, Pool, PoolId, PoolRole};
 use crate::plan::nodes::NodeTaint;
 use crate::plan::nodes::resources::format_bytes;
@@ -25,12 +26,12 @@ use crate::support::versions;
 pub struct Kubeadm;
 
 impl Platform for Kubeadm {
-    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) {
+    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) -> Option<InstallPlan> {
         pools(c).for_each(|(id, pool)| pool_files(c, id, pool, artifacts));
         if let Some(files) = Files::of(c) {
             control_plane(&files, artifacts);
         }
-        install::plan(c, artifacts);
+        Some(install::plan(c, artifacts))
     }
 }
 

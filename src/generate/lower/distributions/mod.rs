@@ -3,19 +3,20 @@
 
 mod aks;
 mod eks;
-mod gke;
+pub(super) mod gke;
 mod k3s;
 mod kubeadm;
-mod openshift;
+pub(super) mod openshift;
 mod rancher;
 mod rke2;
-mod talos;
+pub(super) mod talos;
 mod terraform;
 
 use ipnet::IpNet;
 use serde_json::Value;
 
 use super::Artifacts;
+use super::provision::InstallPlan;
 use crate::generate::Compilation;
 use crate::language::design::{Cluster, Distribution, HostId, Pool, PoolId};
 use crate::plan::nodes::NodeTaint;
@@ -25,13 +26,14 @@ use crate::support::versions;
 pub(super) const RANCHER_UNITS: [[&str; 2]; 2] = [k3s::K3S.units, rke2::RKE2.units];
 
 /// The distribution-specific part of bundle generation.
-pub trait Platform {
-    /// Writes the host and control plane files.
-    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts);
+pub(super) trait Platform {
+    /// Writes the host and control plane files. Returns the plan that installs them, if the bundle
+    /// does that itself.
+    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) -> Option<InstallPlan>;
 }
 
 /// Returns the generator for a distribution.
-pub fn platform(distribution: Distribution) -> &'static dyn Platform {
+pub(super) fn platform(distribution: Distribution) -> &'static dyn Platform {
     match distribution {
         Distribution::Kubeadm => &kubeadm::Kubeadm,
         Distribution::K3s => &k3s::K3s,
@@ -45,7 +47,7 @@ pub fn platform(distribution: Distribution) -> &'static dyn Platform {
 }
 
 /// The pools that have hosts.
-fn pools(c: &Compilation) -> impl Iterator<Item = (PoolId, &Pool)> {
+pub(super) fn pools(c: &Compilation) -> impl Iterator<Item = (PoolId, &Pool)> {
     c.design.pools.with_ids().filter(|(_, pool)| !pool.hosts.is_empty())
 }
 
@@ -54,7 +56,7 @@ fn control_plane_hosts(c: &Compilation) -> &[HostId] {
 }
 
 /// The number of control plane hosts in a pool.
-fn control_plane_count(c: &Compilation, pool: &Pool) -> usize {
+pub(super) fn control_plane_count(c: &Compilation, pool: &Pool) -> usize {
     let servers = control_plane_hosts(c);
     pool.hosts.iter().filter(|host| servers.contains(host)).count()
 }

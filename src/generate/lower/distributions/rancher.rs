@@ -20,6 +20,7 @@ use super::super::object::Document;
 use super::super::yaml;
 use super::{control_plane_count, pools, set, taint};
 use crate::generate::Compilation;
+use crate::generate::lower::provision::InstallPlan;
 use crate::language::design::Design;
 use crate::language::design::{Cni, Pool, PoolId};
 use crate::plan::nodes::registration::Registration;
@@ -81,12 +82,12 @@ impl Rancher {
     }
 
     /// Writes `hosts/` and `control-plane/`.
-    pub fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) {
+    pub fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) -> InstallPlan {
         pools(c).for_each(|(id, pool)| self.pool_files(c, id, pool, artifacts));
         if let Some(files) = Files::of(c) {
             self.control_plane(&files, artifacts);
         }
-        self.install_plan(c, artifacts);
+        self.install_plan(c, artifacts)
     }
 
     fn pool_files(&self, c: &Compilation, id: PoolId, pool: &Pool, artifacts: &mut Artifacts) {

@@ -6,6 +6,7 @@ use super::super::Artifacts;
 use super::Platform;
 use super::rancher::Rancher;
 use crate::generate::Compilation;
+use crate::generate::lower::provision::InstallPlan;
 use crate::language::design::{Cni, Design};
 
 /// The RKE2 distribution.
@@ -39,7 +40,7 @@ fn ingress_controller(design: &Design) -> Value {
 }
 
 impl Platform for Rke2 {
-    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) {
-        RKE2.lower(c, artifacts);
+    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) -> Option<InstallPlan> {
+        Some(RKE2.lower(c, artifacts))
     }
 }

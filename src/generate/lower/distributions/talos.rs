@@ -16,9 +16,10 @@ use super::super::kinds::{non_empty, taints};
 use super::super::kubernetes::gpu::{ANY_TOPOLOGY, Modules};
 use super::super::object::Document;
 use super::super::{Artifacts, Content};
-use super::{Platform, control_plane_count, node_ranges, pools, set};
+use super::{Platform, node_ranges, pools, set};
 use crate::generate::Compilation;
 use crate::generate::lower::control_plane::address::VipFile;
+use crate::generate::lower::provision::InstallPlan;
 use crate::language::design::Defaults;
 use crate::language::design::DeviceKind;
 use crate::language::design::disks::Disks;
@@ -29,13 +30,12 @@ use crate::language::design::{
     Cluster, GpuVendor, HostId, Pool, PoolId, PoolRdma, PoolRole, Runtime,
 };
 use crate::plan::nodes::registration::Registration;
-use crate::support::versions;
 
 /// The Talos distribution.
 pub struct Talos;
 
 impl Platform for Talos {
-    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) {
+    fn lower(&self, c: &Compilation, artifacts: &mut Artifacts) -> Option<InstallPlan> {
         for (id, pool) in pools(c) {
             pool_files(c, id, pool, artifacts);
             artifacts
@@ -68,7 +68,7 @@ impl Platform for Talos {
                 artifacts.objects("control-plane/volumes.yaml", Vec::from_iter(volume));
             }
         }
-        artifacts.text("hosts/README.md", page(c));
+        None
     }
 }
 
@@ -500,7 +500,7 @@ fn machine(c: &Compilation, host: HostId) -> Vec<Document> {
 }
 
 /// No disk has this serial number, so the installation fails instead of erasing another disk.
-const UNKNOWN_SERIAL: &str = "SERIAL-OF-THE-BOOT-DISK";
+pub(crate) const UNKNOWN_SERIAL: &str = "SERIAL-OF-THE-BOOT-DISK";
 
 fn disk_selector(c: &Compilation, host: HostId) -> Value {
     let Ok(selector) = c.design.install_disk(host) else {
@@ -599,98 +599,4 @@ fn bond(link: &Link) -> Value {
         value["miimon"] = parameters.mii_monitor_interval.into();
     }
     value
-}
-
-/// The configuration version that the patches target. Later releases still accept it. Their default
-/// output replaces some fields with documents and rejects patches to those fields
-/// (siderolabs/talos, `V1Alpha1ConflictValidate`).
-const CONTRACT: &str = "v1.11";
-
-fn page(c: &Compilation) -> String {
-    let servers = c.topology.control_plane(&c.design);
-    let mut out = page_header(c);
-    out.extend(pools(c).map(|(_, pool)| configurations(c, pool)));
-    out += &talosconfig_commands(c, &servers);
-    out.extend(hosts::nics::note(c));
-    out + &bootstrap_section(servers.first().map_or("", String::as_str))
-}
-
-/// The README's prerequisites and first command.
-fn page_header(c: &Compilation) -> String {
-    format!(
-        "# Set up the Talos machines of {}\n\nThis bundle contains no secrets. In the Talos \
-        support matrix, choose a release from 1.13 on that supports Kubernetes {}. Each pool needs \
-        an image: \
-        upload the pool's `schematic.yaml` to factory.talos.dev and use the returned ID in the \
-        installer image name below.\n\nThe commands write secrets, so run them in a private copy \
-        of the bundle. Back up the secrets file in your secret store.\n\n```sh\numask 077 && cp -R \
-        . ~/talos-setup && cd ~/talos-setup\n[ -e secrets.yaml ] || \
-        talosctl gen secrets --output-file secrets.yaml\n",
-        c.design.cluster.name,
-        versions::kubernetes_patch(&c.design.cluster.kubernetes),
-    )
-}
-
-/// The commands that generate the `talosctl` client configuration.
-fn talosconfig_commands(c: &Compilation, servers: &[String]) -> String {
-    format!(
-        "{} --output-types talosconfig --output talosconfig\n\
-        export TALOSCONFIG=$PWD/talosconfig\ntalosctl config endpoint {}\n```\n",
-        gen_config_command(c),
-        servers.join(" ")
-    )
-}
-
-/// The instructions for bootstrapping the cluster. The server `first` initializes etcd.
-fn bootstrap_section(first: &str) -> String {
-    include_str!("talos.md").replace("@FIRST@", first).replace("@SERIAL@", UNKNOWN_SERIAL)
-}
-
-/// The common prefix of all `talosctl gen config` commands.
-fn gen_config_command(c: &Compilation) -> String {
-    let endpoint = c.topology.api_server(&c.design);
-    let name = c.design.cluster.name.replace('_', "-");
-    format!(
-        "talosctl gen config {name} https://{endpoint}:6443 --with-secrets secrets.yaml --force"
-    )
-}
-
-/// The commands that generate a pool's machine configurations. Control plane hosts in a worker pool
-/// get a separate file.
-fn configurations(c: &Compilation, pool: &Pool) -> String {
-    let server_count = control_plane_count(c, pool);
-    let has_workers = server_count < pool.hosts.len();
-    let mut out = String::new();
-    if server_count > 0 {
-        let file = format!("{}{}", pool.name, if has_workers { "-control-plane" } else { "" });
-        out += &configuration(c, "controlplane", &control_plane_patches(c, pool), &file);
-    }
-    if has_workers {
-        let patches = format!(" --config-patch-worker @hosts/{}/patch.yaml", pool.name);
-        out += &configuration(c, "worker", &patches, &pool.name);
-    }
-    out
-}
-
-fn control_plane_patches(c: &Compilation, pool: &Pool) -> String {
-    let has_disk = c.design.etcd_disks().len() == 1;
-    let volumes =
-        if has_disk { " --config-patch-control-plane @control-plane/volumes.yaml" } else { "" };
-    format!(
-        " --config-patch-control-plane @control-plane/patch.yaml{volumes} \
-        --config-patch-control-plane @hosts/{}/patch.yaml",
-        pool.name
-    )
-}
-
-fn configuration(c: &Compilation, kind: &str, patches: &str, file: &str) -> String {
-    let kubernetes = versions::kubernetes_patch(&c.design.cluster.kubernetes);
-    format!(
-        "{} --talos-version {CONTRACT} --kubernetes-version {} --config-patch \
-        @control-plane/cluster.yaml{patches} --install-image \
-        factory.talos.dev/metal-installer/<id>:<release> --output-types {kind} --output \
-        {file}.yaml\n",
-        gen_config_command(c),
-        kubernetes.trim_start_matches('v'),
-    )
 }

@@ -11,7 +11,6 @@ pub mod nmstate;
 mod peers;
 pub(super) mod prerequisites;
 mod proxy;
-pub mod readme;
 pub(super) mod registries;
 mod roce;
 mod scripts;

@@ -9,7 +9,8 @@ use super::super::Artifacts;
 use super::super::kinds::{InlinePatch, PatchSelector};
 use super::super::object::Document;
 use crate::generate::Compilation;
-use crate::generate::lower::passes::{patches, protect};
+use crate::generate::lower::artifacts::is_job;
+use crate::generate::lower::artifacts::{patch, protect};
 use crate::k8s::manifests::kinds::group_of;
 use crate::k8s::manifests::tree::Tree;
 use crate::k8s::manifests::{Manifest, Object};
@@ -38,13 +39,6 @@ impl Kind {
             ..Default::default()
         }
     }
-}
-
-/// Whether the objects of a kind run once. The name alone does not tell: a ScaledJob or a
-/// RecurringJob starts other jobs, and must receive later edits.
-pub(crate) fn is_job(api_version: &str, kind: &str) -> bool {
-    let controller = crate::language::design::Controller::named(group_of(api_version), kind);
-    controller.is_some_and(|controller| controller.job_kind().runs_once)
 }
 
 /// Whether the user's annotations tell Flux or Argo CD to replace an object if it changes.
@@ -152,7 +146,7 @@ impl Contents {
 fn generated(c: &Compilation, path: &str, document: &Document) -> Option<Entry> {
     let read = |object: &Value| {
         let namespace = object["metadata"]["namespace"].as_str().map(str::to_owned);
-        patches::is_applied(path, object).then(|| Entry::read(object, namespace, true))
+        patch::is_applied(path, object).then(|| Entry::read(object, namespace, true))
     };
     if c.design.patches.is_empty() {
         return read(&document.value);
@@ -160,7 +154,7 @@ fn generated(c: &Compilation, path: &str, document: &Document) -> Option<Entry> 
 
     // The patches are applied after this step, which is also when a faulty one is reported.
     let mut copy = document.clone();
-    match patches::apply_to_copy(c, path, &document.value, &mut copy) {
+    match patch::apply_to_copy(c, path, &document.value, &mut copy) {
         Ok(()) => read(&copy.value),
         Err(_) => read(&document.value),
     }

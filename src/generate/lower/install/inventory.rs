@@ -2,12 +2,12 @@
 //! the comparison of bundles read it.
 
 use super::super::{Artifacts, acceptance};
-use super::contents::is_job;
 use super::order::{Order, Step};
 use super::patches;
 use super::tsv;
 use crate::generate::Compilation;
-use crate::generate::lower::passes::owner;
+use crate::generate::lower::artifacts::is_job;
+use crate::generate::lower::artifacts::owner;
 use crate::plan::addons::Release;
 use crate::plan::addons::operators::{self, Wave};
 use crate::support::base::folder::Folder;

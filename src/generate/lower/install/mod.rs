@@ -1,16 +1,12 @@
 //! Generates `install/`: Helm values per operator, and the files for the selected GitOps tool.
 
 mod argocd;
-mod claims;
 pub(crate) mod contents;
-mod devices;
 mod flux;
 mod helmfile;
 pub(crate) mod inventory;
 mod olm;
-mod order;
-mod readme;
-pub(super) mod ready;
+pub(super) mod order;
 pub(crate) mod replicas;
 pub(super) mod script;
 pub(super) mod tsv;
@@ -31,22 +27,22 @@ use order::Order;
 
 /// Writes `install/`.
 pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
-    let all = &c.addons.releases;
-    if all.is_empty()
-        && !c.design.cluster.existing.is_empty()
-        && !c.design.cluster.gitops.controlled()
-    {
+    if !has_operators(c) {
         return;
     }
 
-    let catalogued = Vec::from_iter(all.iter().filter(|r| r.catalogued.is_some()));
+    let catalogued = Vec::from_iter(c.addons.releases.iter().filter(|r| r.catalogued.is_some()));
     if !catalogued.is_empty() {
         olm::lower(c, &catalogued, artifacts);
     }
     let order = Order::new(c, artifacts);
     lower_releases(c, &order, artifacts);
-    let page = readme::page(c, &catalogued, &order.releases, artifacts);
-    artifacts.text("install/README.md", page);
+}
+
+/// Whether the installation has steps for operators. An existing cluster may need none.
+pub(super) fn has_operators(c: &Compilation) -> bool {
+    let cluster = &c.design.cluster;
+    !c.addons.releases.is_empty() || cluster.existing.is_empty() || cluster.gitops.controlled()
 }
 
 /// Adapts the finished `kubernetes/` to the GitOps controller. Must be the last step.
@@ -70,7 +66,7 @@ fn add_list_defaults(artifacts: &mut Artifacts) {
     for (path, content) in &mut artifacts.files {
         let Content::Documents(documents) = content else { continue };
         for document in documents {
-            if super::passes::patches::is_applied(path, &document.value) {
+            if super::artifacts::patch::is_applied(path, &document.value) {
                 crate::k8s::openapi::add_list_defaults(&mut document.value);
             }
         }
@@ -96,7 +92,7 @@ fn has_units(c: &Compilation) -> bool {
 }
 
 /// The path of a file or directory of the bundle in the user's repository.
-fn in_repository(c: &Compilation, path: &str) -> String {
+pub(super) fn in_repository(c: &Compilation, path: &str) -> String {
     format!("{}/{path}", c.design.cluster.bundle_path.trim_end_matches('/'))
 }
 
@@ -232,7 +228,7 @@ fn explain(mut document: Document, values: &str, release: &Release) -> Document 
 }
 
 /// The objects to delete before a release.
-fn obstacles(release: &Release) -> &'static [&'static str] {
+pub(super) fn obstacles(release: &Release) -> &'static [&'static str] {
     operators::named(&release.chart.name).map_or(&[], |operator| operator.obstacles)
 }
 
@@ -247,7 +243,7 @@ pub(crate) fn is_kept(release: &str) -> bool {
 fn annotate(release: &Release, document: &mut Document) {
     document.source.clone_from(&release.source);
     if is_kept(&release.chart.name) {
-        super::passes::protect::protect(document);
+        super::artifacts::protect::protect(document);
     }
 }
 

@@ -54,12 +54,12 @@ impl Directory {
 }
 
 /// The releases and directories of a bundle, and the dependencies between them.
-pub(super) struct Order<'a> {
+pub(in super::super) struct Order<'a> {
     pub catalogued: Vec<&'a Release>,
     pub releases: Vec<&'a Release>,
     pub labels_nodes: bool,
     /// The directories of `kubernetes/` that the bundle has.
-    pub folders: BTreeMap<Folder, Waits>,
+    pub(super) folders: BTreeMap<Folder, Waits>,
     olm: Vec<&'static str>,
 }
 
@@ -86,13 +86,13 @@ impl<'a> Order<'a> {
     }
 
     /// The steps that everything else depends on.
-    pub fn first_steps(&self) -> Vec<Step<'a>> {
+    pub(super) fn first_steps(&self) -> Vec<Step<'a>> {
         let namespaces = self.has(Folder::Namespaces).then_some(Step::Apply(Folder::Namespaces));
         namespaces.into_iter().chain(self.labels_nodes.then_some(Step::LabelNodes)).collect()
     }
 
     /// The first steps, and each operator followed by the directories that depend on it.
-    pub fn operator_steps(&self) -> Vec<Step<'a>> {
+    pub(super) fn operator_steps(&self) -> Vec<Step<'a>> {
         let mut steps = self.first_steps();
         if !self.catalogued.is_empty() {
             let after = |index| self.folders_after(&self.catalogued, index);
@@ -109,7 +109,7 @@ impl<'a> Order<'a> {
     }
 
     /// All steps except the workloads.
-    pub fn infrastructure_steps(&self) -> Vec<Step<'a>> {
+    pub(super) fn infrastructure_steps(&self) -> Vec<Step<'a>> {
         let mut steps = self.operator_steps();
         let is_left = |folder: &Folder| !matches!(folder, Folder::Nodes | Folder::Workloads);
         apply_once(&mut steps, self.folders.keys().copied().filter(is_left).collect());
@@ -142,7 +142,7 @@ impl<'a> Order<'a> {
 
     /// Every directory that a GitOps controller can apply, in order. Excludes `nodes`, and includes
     /// the folders that this bundle lacks.
-    pub fn directories(&self) -> Vec<Directory> {
+    pub(super) fn directories(&self) -> Vec<Directory> {
         let mut directories = vec![Directory::of(Folder::Namespaces)];
         directories.extend(self.catalog_directories());
 
@@ -151,7 +151,7 @@ impl<'a> Order<'a> {
         directories
     }
 
-    pub fn catalog_directories(&self) -> Vec<Directory> {
+    pub(super) fn catalog_directories(&self) -> Vec<Directory> {
         let directory = |name: &&str| Directory {
             name: format!("olm-{name}"),
             path: format!("install/olm/{name}"),

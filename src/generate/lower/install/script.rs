@@ -8,7 +8,7 @@ use super::super::{Artifacts, yaml};
 use super::inventory::{self, FLOW_CONTROL};
 use super::{Order, order};
 use crate::generate::Compilation;
-use crate::generate::lower::passes::owner;
+use crate::generate::lower::artifacts::owner;
 use crate::language::design::Controller;
 use crate::plan::addons::operators::Wave;
 use crate::plan::addons::{Chart, Release};
@@ -130,6 +130,12 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) -> Vec<&'static str> {
     artifacts.text("install/install.sh", out);
 
     programs(c, &order)
+}
+
+/// The commands of `install.sh` that install the operators.
+pub(in super::super) fn operator_commands(c: &Compilation, order: &Order) -> Vec<String> {
+    let steps = render(c, order, order.operator_steps()).into_iter();
+    steps.flat_map(|step| step.commands).map(|command| command.to_string()).collect()
 }
 
 /// The resources that run pods, as kubectl names them.

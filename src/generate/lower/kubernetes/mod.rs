@@ -6,8 +6,6 @@ mod dashboards;
 mod dra;
 pub mod gateways;
 pub mod gpu;
-#[cfg(not(target_arch = "wasm32"))]
-pub(crate) mod job;
 pub(crate) mod namespaces;
 pub(crate) mod node_selection;
 mod nodes;

@@ -2,11 +2,12 @@
 //! list, which the bundle has as `install/needs.tsv`.
 
 mod components;
-pub mod existing;
+pub(super) mod connectivity;
+pub(crate) mod existing;
+mod exports;
 mod nodes;
 mod objects;
 mod outside;
-pub(crate) mod references;
 pub(super) mod secrets;
 
 use std::collections::BTreeSet;

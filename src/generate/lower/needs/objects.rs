@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::Artifacts;
 use super::existing;
-use super::references::{self, Reference};
 use super::secrets::{self, Required};
 use super::{Applied, Due, Need};
 use crate::generate::Compilation;
+use crate::generate::lower::artifacts::references::{self, Reference};
 use crate::k8s::manifests::kinds::group_of;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::{Component, Controller, StorageKind};

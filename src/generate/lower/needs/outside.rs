@@ -1,10 +1,10 @@
 //! What the bundle needs outside Kubernetes: programs, exports, DNS records, firmware and logins.
 
+use super::connectivity;
+use super::exports::{nfs_export, nfs_value, write_access};
 use super::{DNS, Due, EXPORT, Need};
 use crate::generate::Compilation;
 use crate::generate::lower::hosts::prerequisites::Prerequisite;
-use crate::generate::lower::readme::connectivity;
-use crate::generate::lower::readme::exports::{nfs_export, nfs_value, write_access};
 use crate::language::design::devices::Ports;
 use crate::language::design::{
     Addition, Design, FabricId, Pool, Storage, StorageKind, SubnetManager, SwitchOs,

@@ -3,12 +3,10 @@
 mod flows;
 mod links;
 pub mod nccl;
-mod readme;
 mod rows;
-mod site;
+pub(super) mod site;
 mod slurm;
-mod subnets;
-mod switches;
+pub(super) mod switches;
 mod tables;
 
 use super::Artifacts;
@@ -32,17 +30,6 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
     }
     switches::lower(c, artifacts);
     device_graphs(c, artifacts);
-    if !c.design.fabrics.is_empty() {
-        lower_readme(artifacts);
-    }
-}
-
-fn lower_readme(artifacts: &mut Artifacts) {
-    let parts = readme::parts(artifacts);
-    artifacts.stream("network/README.md", move |c, out| {
-        let uplinks = readme::uplinks(c) + &readme::routed_uplinks(c);
-        out.write_all((readme::page(c, &parts) + &uplinks + &site::page(c)).as_bytes())
-    });
 }
 
 /// Writes every table, even if it has no rows, because scripts open them.
@@ -83,7 +70,7 @@ fn pictures(c: &Compilation, artifacts: &mut Artifacts) {
 }
 
 /// The number of further drawings, if `racks.svg` cannot show every rack.
-fn rack_pages(design: &Design) -> usize {
+pub(super) fn rack_pages(design: &Design) -> usize {
     let pages = design.racks.len().div_ceil(picture::rack::MAX_RACKS);
     if pages > 1 { pages } else { 0 }
 }

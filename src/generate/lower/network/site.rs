@@ -18,21 +18,7 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
     table("network/dns.csv", "name,type,address", records(c).collect());
 }
 
-/// Returns the DHCP and DNS paragraphs of the network README.
-pub fn page(c: &Compilation) -> String {
-    let dhcp = leased(c).next().map(|_| {
-        "\nThe addresses in `dhcp.csv` are not configured statically on the hosts. Reserve each \
-        address on your DHCP server, by MAC address or by the host name that the host sends. If a \
-        node's address changes, the node must join the cluster again.\n"
-    });
-    let dns = records(c).next().map(|_| {
-        "\nAdd the records in `dns.csv` to your DNS server before the hosts join the \
-            cluster.\n"
-    });
-    dhcp.into_iter().chain(dns).collect()
-}
-
-fn leased(c: &Compilation) -> impl Iterator<Item = &Address> {
+pub(crate) fn leased(c: &Compilation) -> impl Iterator<Item = &Address> {
     let is_leased =
         |entry: &&Address| c.design.networks[entry.network].addresses == Addressing::Dhcp;
     c.topology.addresses.iter().filter(is_leased).filter(|entry| !entry.of_pods)
@@ -76,7 +62,7 @@ fn mac<'a>(c: &'a Compilation, host: HostId, entry: &Address) -> Option<&'a str>
         .map(String::as_str)
 }
 
-fn records(c: &Compilation) -> impl Iterator<Item = String> {
+pub(crate) fn records(c: &Compilation) -> impl Iterator<Item = String> {
     c.topology.addresses.iter().filter_map(|entry| {
         let name = c.design.dns_name(entry.owner.host()?, Some(entry.network))?;
         Some(format!(

@@ -2,7 +2,6 @@
 
 pub(super) mod empty_tables;
 pub mod images;
-pub(crate) mod owner;
+pub(super) mod marks;
 pub(crate) mod patches;
-pub(crate) mod protect;
-pub(crate) mod release;
+pub(super) mod release;

@@ -5,53 +5,17 @@ mod side_effects;
 mod switches;
 
 use crate::k8s::manifests::tree::Tree as _;
-use crate::language::design::Workload;
 use serde_json::Value;
 
 use crate::generate::Compilation;
+use crate::generate::lower::artifacts::patch::{is_applied, names, patch_document, selects};
 use crate::generate::lower::kubernetes::admission;
 use crate::generate::lower::kubernetes::workloads::{PodBlockChange, pod_block_changes};
 use crate::generate::lower::object::Document;
 use crate::generate::lower::{Artifacts, Content};
-use crate::k8s::manifests::templates;
-use crate::k8s::openapi::{Fault, table};
 use crate::language::design::Patch;
-use crate::plan::objects::merge;
-use crate::support::base::bundle_path::{Area, BundlePath};
-use crate::support::base::folder::Folder;
-use crate::support::base::names::{list_of, matches, nearest};
+use crate::support::base::names::{list_of, nearest};
 use crate::support::base::{Diagnostic, Severity, Span};
-
-/// Fields of pods, controllers and the kubelet that affect placement.
-const SCHEDULING_FIELDS: &[&str] = &[
-    "resources",
-    "replicas",
-    "instances",
-    "parallelism",
-    "numNodes",
-    "size",
-    "nodeSelector",
-    "nodeName",
-    "affinity",
-    "tolerations",
-    "topologySpreadConstraints",
-    "runtimeClassName",
-    "priorityClassName",
-    "schedulerName",
-    "hostPort",
-    "hostNetwork",
-    "overhead",
-    "taints",
-    "registerWithTaints",
-    "node-taint",
-    "unschedulable",
-    "maxPods",
-    "kubeReserved",
-    "systemReserved",
-    "reservedSystemCPUs",
-    "evictionHard",
-    "hard",
-];
 
 /// What the patches have done.
 #[derive(Default)]
@@ -92,14 +56,6 @@ fn of_pod_blocks(c: &Compilation) -> Applied {
         applied.changes.push(Change { before, patch: span, places });
     }
     applied
-}
-
-/// Whether the bundle applies a document to the cluster. The manifest rules check such objects.
-pub(crate) fn is_applied(path: &str, value: &Value) -> bool {
-    BundlePath(path).is_under(Area::Kubernetes)
-        && [&value["apiVersion"], &value["kind"], &value["metadata"]["name"]]
-            .iter()
-            .all(|field| field.is_string())
 }
 
 fn apply_patch(
@@ -252,200 +208,4 @@ fn no_match(patch: &Patch, names: &[String]) -> Diagnostic {
     .at(patch.at.field("target"), "matches nothing")
     .help(help)
     .fix(near.and(patch.at.set("target=")), format!("{:?}", near.unwrap_or_default()))
-}
-
-/// The names by which a target can select a document.
-pub fn names(path: &str, value: &Value) -> Vec<String> {
-    let mut names = Vec::new();
-    if let (Some(kind), Some(name)) = (value["kind"].as_str(), value["metadata"]["name"].as_str()) {
-        names.push(format!("{kind}/{name}"));
-        names.extend(
-            value["metadata"]["namespace"]
-                .as_str()
-                .map(|namespace| format!("{kind}/{namespace}/{name}")),
-        );
-    }
-    names.push(path.into());
-    names
-}
-
-/// Returns what could not be checked, or why the patch is invalid.
-fn patch_document(
-    c: &Compilation,
-    path: &str,
-    document: &mut Document,
-    body: &Value,
-    at: Span,
-) -> Result<Option<String>, String> {
-    let (old, new) = (&document.value, patched(c, document, body)?);
-    let changes = merge::changes(old, &new);
-    let unchecked = if new.is_null() {
-        Some("the checks assume that the deleted object exists".into())
-    } else {
-        let no_schema = validate(old, &new, c.design.cluster.minor(), is_applied(path, old))?;
-        if body.is_object() {
-            require_images(old, &new)?;
-        }
-
-        let is_placed =
-            BundlePath(path).is_in(Folder::Workloads) && !templates::all(old).is_empty();
-        let field = if !is_placed && old["rules"].is_null() {
-            SCHEDULING_FIELDS.iter().find(|field| find_all(old, field) != find_all(&new, field))
-        } else {
-            None
-        };
-        field.map(|field| format!("placement ignores its change to `{field}`")).or(no_schema)
-    };
-    let is_kept =
-        |pointer: &String| pointer.is_empty() || old.pointer(pointer) == new.pointer(pointer);
-    document.reasons.retain(|(pointer, _)| is_kept(pointer));
-    document.fields.retain(|(pointer, _)| is_kept(pointer));
-    document.fields.extend(changes.into_iter().map(|pointer| (pointer, at)));
-    document.value = new;
-    Ok(unchecked)
-}
-
-/// Applies a JSON patch.
-fn apply_operations(new: &mut Value, body: &Value) -> Result<(), String> {
-    let operations: json_patch::Patch =
-        serde_json::from_value(body.clone()).map_err(|error| error.to_string())?;
-    // Only `copy` adds more than the patch contains.
-    let mut copied = 0;
-    for (index, operation) in operations.0.chunks(1).enumerate() {
-        if let [json_patch::PatchOperation::Copy(copy)] = operation {
-            copied += new.pointer(copy.from.as_str()).map_or(0, |from| from.to_string().len());
-        }
-        if copied > 3 << 20 {
-            return Err("its `copy` operations exceed the object size limit of 3 MiB".into());
-        }
-        json_patch::patch(new, operation).map_err(|mut error| {
-            error.operation = index;
-            error.to_string()
-        })?;
-    }
-    Ok(())
-}
-
-/// Whether each submission of the document can have another name.
-fn is_nameless_template(c: &Compilation, document: &Document) -> bool {
-    let object = &document.value;
-    let is_template =
-        |workload: &Workload| workload.replicas == 0 && *workload.at.source == *document.source;
-
-    // The ranks of a job find the first pod by a DNS name that has the job's name.
-    let first_pod = format!("-0.{}", object["metadata"]["name"].as_str().unwrap_or_default());
-    crate::generate::lower::install::contents::is_job(
-        object.string_of("apiVersion"),
-        object.string_of("kind"),
-    ) && c.design.workloads.iter().any(is_template)
-        && !object["spec"].to_string().contains(&first_pod)
-}
-
-fn patched(c: &Compilation, document: &Document, body: &Value) -> Result<Value, String> {
-    let old = &document.value;
-    let mut new = old.clone();
-    if body.is_array() {
-        apply_operations(&mut new, body)?;
-    } else {
-        merge::strategic(&mut new, body)?;
-    }
-
-    let has_prefix = new["metadata"]["generateName"].is_string();
-    let is_unnamed = has_prefix && is_nameless_template(c, document);
-    if is_unnamed && let Some(metadata) = new["metadata"].as_object_mut() {
-        metadata.shift_remove("name");
-    }
-
-    for pointer in ["/apiVersion", "/kind", "/metadata/name", "/metadata/namespace"] {
-        if is_unnamed && pointer == "/metadata/name" {
-            continue;
-        }
-        let is_deleted = new.is_null();
-        match (old.pointer(pointer), new.pointer_mut(pointer)) {
-            // As in Kustomize, a merge patch with a target does not rename the object.
-            (Some(old), Some(new)) if old == new || body.is_object() => *new = old.clone(),
-            (Some(_), _) if !is_deleted => {
-                return Err(format!(
-                    "`{pointer}` cannot change, because other objects refer to it"
-                ));
-            }
-            _ => {}
-        }
-    }
-    if new.is_object() || new.is_null() { Ok(new) } else { Err("the result is not a map".into()) }
-}
-
-fn validate(
-    old: &Value,
-    new: &Value,
-    minor: u32,
-    has_rules: bool,
-) -> Result<Option<String>, String> {
-    let known = table().validate(old, minor);
-    for fault in table().validate(new, minor) {
-        match &fault {
-            Fault::Refused(field, reason) if !has_rules && !known.contains(&fault) => {
-                return Err(format!("`{field}` {reason}"));
-            }
-            Fault::Unknown | Fault::NotServed(_) => {
-                return Ok(Some("aic has no schema for its target".into()));
-            }
-            _ => {}
-        }
-    }
-    Ok(None)
-}
-
-/// A merge adds a container if its name is misspelled.
-fn require_images(old: &Value, new: &Value) -> Result<(), String> {
-    let mut containers =
-        templates::all(new).into_iter().flat_map(|pod| templates::containers(&pod["spec"]));
-    match containers.find(|container| {
-        container["image"].is_null() && !find_all(old, "name").contains(&&container["name"])
-    }) {
-        Some(container) => Err(format!(
-            "it adds container {} without an image; use the name of an existing container to \
-            change it",
-            container["name"]
-        )),
-        None => Ok(()),
-    }
-}
-
-/// The values of all fields with a name, at any depth.
-fn find_all<'a>(value: &'a Value, field: &str) -> Vec<&'a Value> {
-    match value {
-        Value::Object(map) => map
-            .get(field)
-            .into_iter()
-            .chain(map.values().flat_map(|inner| find_all(inner, field)))
-            .collect(),
-        Value::Array(list) => list.iter().flat_map(|inner| find_all(inner, field)).collect(),
-        _ => Vec::new(),
-    }
-}
-
-fn selects(patch: &Patch, path: &str, object: &Value) -> bool {
-    let is_target = |name: &String| {
-        matches(&patch.target, name) && (name != path || patch.target.ends_with(".yaml"))
-    };
-    names(path, object).iter().any(is_target)
-        && patch.kind.as_ref().is_none_or(|kind| object["kind"] == *kind)
-}
-
-/// Applies the patches that select the bundle's object `original` to a renamed copy of it.
-pub(crate) fn apply_to_copy(
-    c: &Compilation,
-    path: &str,
-    original: &Value,
-    copy: &mut Document,
-) -> Result<(), String> {
-    for (patch, body) in c.design.patches.iter().zip(&c.addons.patches) {
-        if !copy.value.is_null() && selects(patch, path, original) {
-            patch_document(c, path, copy, body, patch.at.head).map_err(|reason| {
-                format!("patch `{}` cannot be applied to this run: {reason}", patch.name)
-            })?;
-        }
-    }
-    Ok(())
 }

@@ -453,7 +453,7 @@ pub fn plan(c: &Compilation) -> Plan<'_> {
         extras: c.design.cluster.extras.as_deref(),
         defaults: Some(c.design.lock.generation() as u8).filter(|number| *number > 1),
         single_points_of_failure: single_points(c),
-        choices: super::choices::of(c),
+        choices: super::choices_of(c),
         rail_layouts: rails::layouts(c),
         rail_networks: rails::networks(c),
         dra_devices: dra::devices(d),

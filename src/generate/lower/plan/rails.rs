@@ -1,42 +1,13 @@
-//! The rails in `plan.json` and in the install plan.
+//! The rails in `plan.json`.
 
 use std::collections::BTreeMap;
 
 use serde::Serialize;
 
 use crate::generate::Compilation;
-use crate::language::design::Design;
+use crate::generate::lower::provision::ports::PlannedPort;
 use crate::language::design::devices::Ports;
-use crate::language::design::devices::identity::PortIdentity;
-use crate::language::design::devices::layouts::Selector;
 use crate::plan::topology::rails::AddressRange;
-
-#[derive(Debug, Serialize)]
-pub(crate) struct PlannedPort {
-    rail: String,
-    #[serde(flatten)]
-    identity: PortIdentity,
-    selected_by: &'static str,
-    infiniband: bool,
-}
-
-impl PlannedPort {
-    pub fn all(design: &Design, ports: Ports) -> Vec<Self> {
-        let mut all = Vec::new();
-        for rail in &ports.layout.rails {
-            let selected_by = match rail.selector(ports.mode) {
-                Selector::PciAddress(_) => "pci_address",
-                Selector::Interface(_) => "interface",
-                Selector::Provider => continue,
-            };
-            let infiniband = design.fabrics[rail.fabric].is_infiniband();
-            for identity in rail.members().cloned() {
-                all.push(Self { rail: rail.name(), identity, selected_by, infiniband });
-            }
-        }
-        all
-    }
-}
 
 /// The hosts of a pool that have the same ports.
 #[derive(Serialize)]

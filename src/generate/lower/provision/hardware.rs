@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::super::hosts::kubelet::Kubelet;
+use super::ports::PlannedPort;
 use crate::generate::Compilation;
 use crate::generate::lower::hosts::HardwareNeeds;
 use crate::generate::lower::hosts::prerequisites::Prerequisite;
-use crate::generate::lower::plan::rails::PlannedPort;
 use crate::language::design::Kept;
 use crate::language::design::devices::Ports;
 use crate::language::design::{

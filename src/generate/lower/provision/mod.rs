@@ -9,7 +9,7 @@ mod firewall;
 mod hardware;
 mod host;
 mod kept;
-mod readme;
+pub(super) mod ports;
 mod site;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 pub(super) use site::Download;
 
 use super::Artifacts;
+use super::artifacts::HostEffect;
 use super::control_plane::address::VipFile;
 use crate::generate::Compilation;
 use crate::language::design::effects::{self, Effect};
@@ -75,13 +76,24 @@ pub(crate) struct InstallPlan {
     logins: Vec<String>,
     /// What the files, the steps and the operators change.
     #[serde(skip_deserializing)]
-    effects: Vec<super::readme::host_effects::Row>,
+    effects: Vec<HostEffect>,
+    /// What the steps download, as a phrase.
+    #[serde(skip)]
+    pub software: String,
     /// What the site manages itself, by pool.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub kept: BTreeMap<String, kept::KeptParts>,
 }
 
 impl InstallPlan {
+    /// Adds the plan to the bundle, with everything that the bundle changes on the hosts.
+    pub(super) fn write(mut self, effects: Vec<HostEffect>, artifacts: &mut Artifacts) -> Self {
+        self.effects = effects;
+        let text = serde_json::to_string_pretty(&self).unwrap_or_default();
+        artifacts.text(PATH, text + "\n");
+        self
+    }
+
     /// The files of this plan that stay on the hosts, because a later plan keeps what they set.
     pub(crate) fn files_left_by(&self, later: &Self) -> BTreeSet<String> {
         let mut left = BTreeSet::new();
@@ -275,7 +287,7 @@ impl Step {
     }
 }
 
-fn describe(roles: &[Role]) -> &'static str {
+pub(super) fn describe(roles: &[Role]) -> &'static str {
     match roles {
         [Role::First] => "the first control plane host",
         [Role::Server] => "the other control plane hosts",
@@ -554,21 +566,19 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Writes the plan, the READMEs and the playbooks. `software` names what the steps download,
+    /// Writes the playbooks, and returns the plan. `software` names what the steps download,
     /// and `runtime` is the data directory of containerd.
-    pub fn finish(mut self, software: &str, runtime: &str) {
+    pub fn finish(mut self, software: &str, runtime: &str) -> InstallPlan {
         host::add_erasure(&mut self);
         self.plan.site.describe(self.c, runtime, self.artifacts);
         self.plan.hardware = hardware::of_pools(self.c);
         self.plan.kept = kept::of_pools(self.c);
         self.declare_effects();
-        self.plan.effects = super::readme::host_effects::rows(self.c, self.artifacts);
-        readme::lower(self.c, &self.plan, software, self.artifacts);
+        self.plan.software = software.into();
         if self.plan.has_playbooks {
             ansible::lower(self.artifacts);
         }
-        let text = serde_json::to_string_pretty(&self.plan).unwrap_or_default();
-        self.artifacts.text(PATH, text + "\n");
+        self.plan
     }
 }
 

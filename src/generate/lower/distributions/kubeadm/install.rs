@@ -4,6 +4,7 @@
 use super::{AUDIT_POLICY, CONTROL_PLANE_JOIN_FILE};
 use crate::generate::Compilation;
 use crate::generate::lower::control_plane::{Files, etcd};
+use crate::generate::lower::provision::InstallPlan;
 use crate::generate::lower::provision::Role::{First, Server, Worker};
 use crate::generate::lower::provision::{
     ALL, Builder, Disruption, Download, JOINING, Phase, SERVERS, Step,
@@ -18,7 +19,7 @@ const KUBELET: &str = "/etc/kubernetes/aic/patches/kubeletconfiguration0+merge.y
 const KUBECTL: &str = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const IS_JOINED: &str = "test -e /etc/kubernetes/kubelet.conf && ! test -e /var/lib/aic/joining";
 
-pub(super) fn plan(c: &Compilation, artifacts: &mut Artifacts) {
+pub(super) fn plan(c: &Compilation, artifacts: &mut Artifacts) -> InstallPlan {
     let release = versions::kubernetes_patch(&c.design.cluster.kubernetes);
     let mut builder = Builder::new(c, &["containerd"], artifacts);
     let plan = &mut builder.plan;
@@ -51,7 +52,7 @@ pub(super) fn plan(c: &Compilation, artifacts: &mut Artifacts) {
         "kubeadm, kubelet and kubectl {release}, containerd {CONTAINERD} and runc {RUNC}, unless \
         they are preinstalled"
     );
-    builder.finish(&software, "/var/lib/containerd");
+    builder.finish(&software, "/var/lib/containerd")
 }
 
 fn services(design: &Design, pool: &Pool) -> Step {

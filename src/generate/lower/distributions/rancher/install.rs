@@ -5,6 +5,7 @@ use super::Rancher;
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
 use crate::generate::lower::control_plane::{Files, etcd};
+use crate::generate::lower::provision::InstallPlan;
 use crate::generate::lower::provision::Role::{First, Server, Worker};
 use crate::generate::lower::provision::{
     ALL, Builder, Disruption, Download, JOINING, Phase, Role, SERVERS, Step,
@@ -15,7 +16,7 @@ use crate::language::design::effects;
 const KINDS: [(&[Role], &str); 2] = [(SERVERS, "server"), (&[Worker], "agent")];
 
 impl Rancher {
-    pub(super) fn install_plan(&self, c: &Compilation, artifacts: &mut Artifacts) {
+    pub(super) fn install_plan(&self, c: &Compilation, artifacts: &mut Artifacts) -> InstallPlan {
         let (name, release) = (self.name, self.release(c));
         let mut builder = Builder::new(c, &self.units, artifacts);
         let plan = &mut builder.plan;
@@ -69,7 +70,7 @@ impl Rancher {
             path: String::new(),
         });
         let software = format!("{name} {release}, unless it is preinstalled");
-        builder.finish(&software, &self.lib("agent"));
+        builder.finish(&software, &self.lib("agent"))
     }
 
     fn plan_files(&self, builder: &mut Builder) {

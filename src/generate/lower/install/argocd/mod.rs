@@ -16,12 +16,12 @@ use super::contents::{Contents, Entry, Kind};
 use super::{Order, has_units, listing};
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
+use crate::generate::lower::artifacts::protect;
 use crate::generate::lower::kinds::Kustomization;
 use crate::generate::lower::kinds::argocd::{
     Application, ApplicationSpec, Automated, Backoff, Destination, Ignored, Retry, SyncPolicy,
 };
 use crate::generate::lower::object::{Document, ObjectBuilder};
-use crate::generate::lower::passes::protect;
 
 const NAMESPACE: &str = "argocd";
 const APPLICATIONS: &str = "install/argocd/applications.yaml";

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::super::contents::{Contents, Kind, is_job, job_kinds};
+use super::super::contents::{Contents, Kind, job_kinds};
 use super::super::{has_units, in_repository, listing};
 use super::{
     JOBS_COMMENT, NAMESPACE, PRUNE_IN_BACKGROUND, REPOSITORY, REVISION, UNIT_LABEL, destination,
@@ -10,6 +10,7 @@ use super::{
 };
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
+use crate::generate::lower::artifacts::is_job;
 use crate::generate::lower::kinds::argocd::{
     AppProject, AppProjectSpec, ApplicationSpec, GroupKind, Kustomize, Source,
 };

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use super::super::{annotate, explain, is_kept, patch_comment, patches};
 use super::object;
+use crate::generate::lower::artifacts::protect::protect;
 use crate::generate::lower::kinds::flux::{
     ChartSpec, ChartTemplate, GitReference, GitRepository, GitRepositorySpec, HelmRelease,
     HelmReleaseSpec, HelmRepository, HelmRepositorySpec, Install, Kustomization, KustomizationSpec,
@@ -12,7 +13,6 @@ use crate::generate::lower::kinds::flux::{
 };
 use crate::generate::lower::kinds::non_empty;
 use crate::generate::lower::object::{Document, ObjectBuilder};
-use crate::generate::lower::passes::protect::protect;
 use crate::language::design::Defaults;
 use crate::plan::addons::{Chart, Release};
 

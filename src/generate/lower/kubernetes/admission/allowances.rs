@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 use super::controls::{self, READ_ONLY_CLAIMS, RUNTIME_CLASSES, text};
 use super::jobs::NETWORK_ANNOTATIONS;
 use crate::generate::lower::Artifacts;
+use crate::generate::lower::artifacts::patch;
 use crate::generate::lower::kubernetes::Input;
 use crate::generate::lower::kubernetes::scheduling::{gang_priority, priority_name};
 use crate::generate::lower::kubernetes::workloads::completed_objects;
-use crate::generate::lower::passes::patches;
 use crate::k8s::manifests::security::CAPABILITIES;
 use crate::k8s::manifests::templates::{self, containers};
 use crate::language::design::{Design, PodSecurity, Queue, Runtime};
@@ -100,7 +100,7 @@ fn add_generated_pods(
 
         // A patch that does not apply is reported when the bundle is patched.
         let mut patched = document.clone();
-        if patches::apply_to_copy(input.compilation, path, &document.value, &mut patched).is_ok() {
+        if patch::apply_to_copy(input.compilation, path, &document.value, &mut patched).is_ok() {
             find_pods(&patched.value, &mut contents.pods);
         }
     }

@@ -77,7 +77,7 @@ fn ethernet_switch(
 }
 
 /// An address of a leaf that is the gateway of its networks.
-pub(super) struct GatewayAddress<'a> {
+pub(crate) struct GatewayAddress<'a> {
     pub leaf: &'a Switch,
     pub interface: String,
     pub address: IpNet,
@@ -86,7 +86,7 @@ pub(super) struct GatewayAddress<'a> {
 }
 
 /// The addresses that the switch files give to the leaves of a fabric with a routed uplink.
-pub(super) fn gateway_addresses(c: &Compilation, fabric: FabricId) -> Vec<GatewayAddress<'_>> {
+pub(crate) fn gateway_addresses(c: &Compilation, fabric: FabricId) -> Vec<GatewayAddress<'_>> {
     let mut all = Vec::new();
     if c.design.fabrics[fabric].routed_uplink().is_none() {
         return all;

@@ -5,8 +5,9 @@ use std::fmt::Write as _;
 
 use serde_json::Value;
 
-use super::{apply_operations, no_match};
+use super::no_match;
 use crate::generate::Compilation;
+use crate::generate::lower::artifacts::patch::apply_operations;
 use crate::generate::lower::{Artifacts, Content};
 use crate::language::design::Patch;
 use crate::support::base::names::matches;

@@ -1,29 +1,42 @@
-//! Marks each object that a bundle applies with the name of its design.
+//! Marks the objects that contain data, and gives each applied object its owner.
 
 use serde_json::{Value, json};
 
+use crate::generate::lower::artifacts::owner::{self, MARK};
+use crate::generate::lower::artifacts::protect::{KINDS, protect};
+use crate::generate::lower::object::Document;
 use crate::generate::lower::{Artifacts, Content};
 use crate::language::design::Design;
 use crate::support::base::bundle_path::{Area, BundlePath, KUSTOMIZATION};
-use crate::support::base::names::shortened;
 
-/// The key ignores `label_domain`, because every design must recognize the marks of all others.
-pub(crate) const MARK: &str = "aic.local/design";
-
-/// The value of the mark. A label has at most 63 characters.
-pub(crate) fn name(design: &Design) -> String {
-    shortened(&design.cluster.name, 63)
+/// Exempts every generated object that contains data.
+pub(crate) fn protect_data(artifacts: &mut Artifacts) {
+    for content in artifacts.files.values_mut() {
+        let Content::Documents(documents) = content else { continue };
+        documents
+            .iter_mut()
+            .filter(|document| {
+                document.value["kind"].as_str().is_some_and(|kind| KINDS.contains(&kind))
+            })
+            .for_each(protect);
+        documents.iter_mut().for_each(add_rook_finalizer);
+    }
 }
 
-/// The design that an object names as its owner.
-pub(crate) fn of(object: &Value) -> Option<&str> {
-    object["metadata"]["labels"][MARK].as_str()
+/// Rook rewrites the spec of an object when it adds its finalizer. The next apply would revert
+/// that, and restart the OSDs. Source: rook, pkg/operator/ceph/controller/finalizer.go.
+fn add_rook_finalizer(document: &mut Document) {
+    let kind = document.value["kind"].as_str().unwrap_or_default();
+    if ["CephCluster", "CephFilesystem", "CephBlockPool", "CephObjectStore"].contains(&kind) {
+        let finalizer = format!("{}.ceph.rook.io", kind.to_lowercase());
+        document.value["metadata"]["finalizers"] = serde_json::json!([finalizer]);
+    }
 }
 
 /// Only the metadata of an object gets the mark, because a new label in a pod template would
 /// restart its pods. Must run after the patches, which can replace the labels.
-pub(crate) fn mark(design: &Design, artifacts: &mut Artifacts) {
-    let owner = name(design);
+pub(crate) fn mark_owner(design: &Design, artifacts: &mut Artifacts) {
+    let owner = owner::name(design);
 
     let mut manifests = Vec::new();
     for (path, content) in &mut artifacts.files {
@@ -69,20 +82,5 @@ fn mark_object(object: &mut Value, owner: &str) {
     let labels = &mut object["metadata"]["labels"];
     if labels.is_object() || labels.is_null() {
         labels[MARK] = owner.into();
-    }
-}
-
-/// Removes the mark from an object, or from the kustomization that adds it.
-pub(crate) fn unmark(object: &mut Value) {
-    if object["labels"][0]["pairs"][MARK].is_string()
-        && let Some(kustomization) = object.as_object_mut()
-    {
-        kustomization.shift_remove("labels");
-    }
-
-    let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) else { return };
-    let Some(labels) = metadata.get_mut("labels").and_then(Value::as_object_mut) else { return };
-    if labels.shift_remove(MARK).is_some() && labels.is_empty() {
-        metadata.shift_remove("labels");
     }
 }

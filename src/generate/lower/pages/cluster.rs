@@ -185,7 +185,7 @@ impl Page<'_> {
         }
 
         let target = "network/README.md#ingress-and-egress";
-        if super::connectivity::is_configured(design) && self.files.has(target) {
+        if super::network::connectivity::is_configured(design) && self.files.has(target) {
             sentences.push(format!("See [ingress and egress]({target})."));
         }
         if sentences.is_empty() { String::new() } else { format!("\n{}\n", sentences.join(" ")) }

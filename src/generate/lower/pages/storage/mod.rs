@@ -8,7 +8,6 @@ mod supply;
 
 use std::fmt::Write as _;
 
-use super::Artifacts;
 use crate::generate::Compilation;
 use crate::language::design::{Addition, Checkpoint, Design, Volume, Workload};
 use crate::plan::topology::graph::{Limit, Path};
@@ -28,11 +27,10 @@ const INTRODUCTION: &str = "The column Basis says what a value is:\n\n\
     A value is `unknown` if its data is missing. Metadata operations and small files are not \
     checked.\n";
 
-/// Adds `storage/plan.md` to the bundle.
-pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
+pub(super) fn page(c: &Compilation) -> Option<String> {
     let design = &c.design;
     if design.storages.is_empty() {
-        return;
+        return None;
     }
 
     let tests = match design.adds(Addition::AcceptanceTests) {
@@ -53,7 +51,7 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
 
     volumes(design, &mut out);
     out.extend(design.workloads.iter().filter_map(|workload| checkpoints(c, workload)));
-    artifacts.text("storage/plan.md", out);
+    Some(out)
 }
 
 fn format_quantity(value: Option<Rational>, dimension: Dimension, unit: &str) -> String {

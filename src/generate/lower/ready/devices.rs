@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::ready::words;
+use super::words;
 use crate::generate::Compilation;
 use crate::language::design::{Component, HostId, Pool};
 use crate::plan::nodes::resources::{by_claim, ports};

@@ -1,24 +1,21 @@
-//! Generates `install/README.md`, which lists the operators and the commands that install them,
-//! either manually or through the design's GitOps controller.
+//! The operators in `install/README.md`, and the commands that install them, either manually or
+//! through the design's GitOps controller.
 
 use std::fmt::Write as _;
 
 use super::super::Artifacts;
-use super::{Order, script};
+use super::super::install::order::Order;
+use super::super::install::{self, script};
 use crate::generate::Compilation;
 use crate::language::design::Gitops;
 use crate::plan::addons::Release;
 use crate::plan::addons::operators::Wave;
 use crate::support::versions;
 
-/// Renders the README. `catalogued` lists the operators installed from OpenShift catalogs, and
-/// `releases` lists the operators installed with Helm.
-pub fn page(
-    c: &Compilation,
-    catalogued: &[&Release],
-    releases: &[&Release],
-    artifacts: &Artifacts,
-) -> String {
+pub(super) fn text(c: &Compilation, artifacts: &Artifacts) -> String {
+    let order = Order::new(c, artifacts);
+    let Order { catalogued, releases, .. } = &order;
+
     let mut out = format!("# Operators for {}\n", c.design.cluster.name);
     if !releases.is_empty() {
         out += &table_of_releases(c, releases);
@@ -42,10 +39,10 @@ pub fn page(
     }
 
     out += &match c.design.cluster.gitops {
-        Gitops::None => commands(c, artifacts),
+        Gitops::None => commands(c, &order),
         // Without a chart, helmfile runs no hooks.
         Gitops::Helmfile if releases.iter().all(|release| release.chart.is_folder()) => {
-            commands(c, artifacts)
+            commands(c, &order)
         }
         Gitops::Helmfile => HELMFILE.into(),
         Gitops::Argocd => argocd(c, releases),
@@ -171,7 +168,7 @@ fn flux(c: &Compilation, releases: &[&Release]) -> String {
     let parent = if first == Some("clusters") { "flux" } else { "clusters" };
     let watched = format!("{parent}/{}", cluster.name);
 
-    let file = super::in_repository(c, "install/flux/kustomizations.yaml");
+    let file = install::in_repository(c, "install/flux/kustomizations.yaml");
     let resource = serde_json::Value::from(format!("../../../{file}"));
     let source = match &cluster.names.git_source {
         Some(name) => format!(
@@ -210,11 +207,8 @@ fn pod_network_first(releases: &[&Release]) -> String {
     })
 }
 
-fn commands(c: &Compilation, artifacts: &Artifacts) -> String {
-    let order = Order::new(c, artifacts);
-    let steps = script::render(c, &order, order.operator_steps()).into_iter();
-    let lines: Vec<String> =
-        steps.flat_map(|step| step.commands).map(|command| command.to_string()).collect();
+fn commands(c: &Compilation, order: &Order) -> String {
+    let lines = script::operator_commands(c, order);
     format!(
         "\nRun `install.sh` to install the operators and all manifests. It shows its plan and asks \
         before it starts, and you can run it again after a failure. It uses these commands for the \
@@ -226,7 +220,8 @@ fn commands(c: &Compilation, artifacts: &Artifacts) -> String {
 fn notes(c: &Compilation) -> String {
     let mut out = String::new();
     if c.design.cluster.gitops.controlled() {
-        for objects in c.addons.releases.iter().map(super::obstacles).filter(|all| !all.is_empty())
+        for objects in
+            c.addons.releases.iter().map(install::obstacles).filter(|all| !all.is_empty())
         {
             let command = format!("delete --ignore-not-found {}", objects.join(" "));
             let _ = writeln!(

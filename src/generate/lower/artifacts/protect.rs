@@ -4,7 +4,6 @@
 //! <https://argo-cd.readthedocs.io/en/latest/user-guide/sync-options/>.
 
 use crate::generate::lower::object::Document;
-use crate::generate::lower::{Artifacts, Content};
 
 /// The annotation that exempts an object from Flux garbage collection.
 pub const FLUX: (&str, &str) = ("kustomize.toolkit.fluxcd.io/prune", "disabled");
@@ -36,29 +35,5 @@ pub(crate) fn kept_kinds() -> impl Iterator<Item = &'static str> {
 pub fn protect(document: &mut Document) {
     for (key, value) in ANNOTATIONS {
         document.value["metadata"]["annotations"][key] = value.into();
-    }
-}
-
-/// Rook rewrites the spec of an object when it adds its finalizer. The next apply would revert
-/// that, and restart the OSDs. Source: rook, pkg/operator/ceph/controller/finalizer.go.
-fn add_rook_finalizer(document: &mut Document) {
-    let kind = document.value["kind"].as_str().unwrap_or_default();
-    if ["CephCluster", "CephFilesystem", "CephBlockPool", "CephObjectStore"].contains(&kind) {
-        let finalizer = format!("{}.ceph.rook.io", kind.to_lowercase());
-        document.value["metadata"]["finalizers"] = serde_json::json!([finalizer]);
-    }
-}
-
-/// Exempts every generated object that contains data.
-pub(crate) fn protect_data(artifacts: &mut Artifacts) {
-    for content in artifacts.files.values_mut() {
-        let Content::Documents(documents) = content else { continue };
-        documents
-            .iter_mut()
-            .filter(|document| {
-                document.value["kind"].as_str().is_some_and(|kind| KINDS.contains(&kind))
-            })
-            .for_each(protect);
-        documents.iter_mut().for_each(add_rook_finalizer);
     }
 }

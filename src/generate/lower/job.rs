@@ -2,10 +2,11 @@
 
 use serde_json::Value;
 
-use super::gpu::user_claims::UserClaim;
+use super::kubernetes::gpu::user_claims::UserClaim;
 use crate::generate::Compilation;
+use crate::generate::lower::artifacts::patch;
 use crate::generate::lower::object::Document;
-use crate::generate::lower::passes::{images, patches};
+use crate::generate::lower::passes::images;
 use crate::generate::lower::{Artifacts, Content, kubernetes};
 use crate::language::design::WorkloadId;
 
@@ -18,7 +19,7 @@ pub(crate) fn run(c: &Compilation, id: WorkloadId, name: &str) -> Result<Vec<Doc
         let Content::Documents(documents) = content else { continue };
         for document in documents.iter_mut() {
             let declared = as_declared(document, name, &c.design.workloads[id].name);
-            patches::apply_to_copy(c, path, &declared, document)?;
+            patch::apply_to_copy(c, path, &declared, document)?;
         }
         documents.retain(|document| !document.value.is_null());
     }

@@ -38,13 +38,25 @@ pub(super) fn page(c: &Compilation, artifacts: &Artifacts) -> String {
             writeln!(out, "| `install/README.md` | The add-ons {} |", list_of(&releases, "and"));
     }
     for (directory, contents) in DIRECTORIES {
-        if artifacts.files.keys().any(|path| path.starts_with(directory)) {
+        // The storage plan is a page, so it is not among the artifacts yet.
+        let is_storage_plan = directory == "storage/" && !c.design.storages.is_empty();
+        if is_storage_plan || artifacts.has_path(directory) {
             let _ = writeln!(out, "| `{directory}` | {contents} |");
         }
     }
 
     let _ = writeln!(out, "\n{} {}", extras(c), tools(artifacts));
+    write_suppressions(c, &mut out);
     out
+}
+
+fn write_suppressions(c: &Compilation, out: &mut String) {
+    if c.allowed.iter().any(|a| a.used) {
+        out.push_str("\n## Suppressed rules\n\n");
+    }
+    for allow in c.allowed.iter().filter(|a| a.used) {
+        let _ = writeln!(out, "- {}: {}", allow.code, allow.reason);
+    }
 }
 
 /// Counts the objects by kind. `None` if the directory has none.

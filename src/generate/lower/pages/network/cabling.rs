@@ -1,12 +1,12 @@
-//! Generates `network/README.md`: instructions for racking, cabling and switch configuration.
+//! The instructions for racking, cabling and switch configuration.
 
 use crate::generate::view::fabrics;
 use crate::plan::topology::fabric::reserve;
 use std::fmt::Write as _;
 
-use super::super::Artifacts;
-use super::switches::gateway_addresses;
 use crate::generate::Compilation;
+use crate::generate::lower::network::switches::gateway_addresses;
+use crate::generate::lower::{Artifacts, network};
 use crate::language::design::{
     Component, Defaults, Design, Fabric, FabricId, Network, SwitchOs, Uplink,
 };
@@ -48,7 +48,7 @@ pub fn page(c: &Compilation, parts: &[&'static str]) -> String {
     if c.topology.switches.is_empty() {
         return without_switches(c, parts);
     }
-    let rack_step = match super::rack_pages(&c.design) {
+    let rack_step = match network::rack_pages(&c.design) {
         _ if c.design.racks.is_empty() => "Choose a location for each host and switch. The design \
             has no racks, so its cable lengths and types are placeholders."
             .to_owned(),

@@ -2,9 +2,10 @@
 
 use std::fmt::Write as _;
 
-use super::super::network::host_port;
-use super::prerequisites::Prerequisite;
 use crate::generate::Compilation;
+use crate::generate::lower::hosts::nics;
+use crate::generate::lower::hosts::prerequisites::Prerequisite;
+use crate::generate::lower::network::host_port;
 use crate::language::design::devices::Ports;
 use crate::language::design::devices::identity::{Naming, PortIdentity};
 use crate::language::design::devices::layouts::Rail;
@@ -21,7 +22,7 @@ pub fn prerequisites(c: &Compilation, software: &str) -> String {
         }
     };
     let mut out = format!(
-        "## Prerequisites\n\nEach host needs the operating system `{os}` with cgroup v2{network} \
+        "\n## Prerequisites\n\nEach host needs the operating system `{os}` with cgroup v2{network} \
         and time synchronization. \
         {source} {software}.\n",
     );
@@ -37,7 +38,7 @@ pub fn prerequisites(c: &Compilation, software: &str) -> String {
             writeln!(out, "\nThe hosts of pool `{name}` run `{release}` instead, with {network}.");
     }
 
-    out.extend(super::nics::note(c));
+    out.extend(nics::note(c));
     for pool in c.design.pools.iter().filter(|pool| !pool.hosts.is_empty()) {
         for Prerequisite { text: software, .. } in Prerequisite::of_pool(c, pool) {
             let _ =

@@ -1,12 +1,14 @@
 //! Generates `install/ready.sh`, which waits until the installed bundle works.
 
+mod claims;
+mod devices;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use serde_json::Value;
 
-use super::super::Artifacts;
-use super::claims::Claims;
+use super::Artifacts;
 use crate::generate::Compilation;
 use crate::generate::lower::needs::secrets::{Required, Use};
 use crate::k8s::manifests::Object;
@@ -17,6 +19,7 @@ use crate::plan::addons::Release;
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
+use claims::Claims;
 
 /// The API group and kind of each object that the script waits for, and the function that reads
 /// its state.
@@ -39,7 +42,7 @@ const KINDS: [(&str, &str, &str); 15] = [
 ];
 
 /// Writes the script. Must run after the patches, which can rename and delete objects.
-pub(in super::super) fn lower(c: &Compilation, required: &[Required], artifacts: &mut Artifacts) {
+pub(super) fn lower(c: &Compilation, required: &[Required], artifacts: &mut Artifacts) {
     let mut checks = ObjectChecks::of(&c.design, artifacts, required);
     for manifest in &c.manifests {
         checks.workloads.extend(manifest.objects.iter().filter_map(manifest_line));
@@ -63,7 +66,7 @@ pub(in super::super) fn lower(c: &Compilation, required: &[Required], artifacts:
         ("prerequisites", required.iter().map(prerequisite_line).collect()),
         ("addons", addon_lines(c, required)),
         ("infrastructure", checks.infrastructure),
-        ("devices", super::devices::lines(c)),
+        ("devices", devices::lines(c)),
         ("workloads", checks.workloads),
     ] {
         let body = if lines.is_empty() { ":".into() } else { lines.join("\n  ") };
@@ -128,7 +131,7 @@ fn addon_lines(c: &Compilation, required: &[Required]) -> Vec<String> {
     lines
 }
 
-pub(super) fn words<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
+fn words<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
     let quoted = |word: &str| if word.is_empty() { "''".into() } else { shell_word(word).into() };
     words.into_iter().map(quoted).collect::<Vec<String>>().join(" ")
 }

@@ -2,24 +2,11 @@
 
 use std::fmt::Write as _;
 
-use super::super::Artifacts;
-use super::super::control_plane::{Files, etcd};
-use super::super::hosts;
-use super::{Disruption, InstallPlan, Phase, Role, Step, describe};
+use super::hardware;
 use crate::generate::Compilation;
+use crate::generate::lower::control_plane::{Files, etcd};
+use crate::generate::lower::provision::{Disruption, InstallPlan, Phase, Role, Step, describe};
 use crate::language::design::Family;
-
-pub(super) fn lower(
-    c: &Compilation,
-    plan: &InstallPlan,
-    software: &str,
-    artifacts: &mut Artifacts,
-) {
-    artifacts.text("hosts/README.md", hosts_page(c, plan, software));
-    if let Some(files) = Files::of(c) {
-        artifacts.text("control-plane/README.md", control_plane_page(&files, plan));
-    }
-}
 
 const PLAYBOOK: &str = "The [Ansible playbook](../ansible/README.md) performs all of these steps. \
     Follow this page only to install without Ansible.\n\n";
@@ -32,12 +19,11 @@ const SHELL: &str = "Run all commands as root, in a shell with these variables. 
     `hosts.csv` lists the names and addresses.\n\n```sh\nexport PATH=/opt/aic/bin:$PATH \
     AIC_HOST=name AIC_ADDRESS=address\n```\n\n";
 
-fn hosts_page(c: &Compilation, plan: &InstallPlan, software: &str) -> String {
-    let mut out = format!("# Configure the hosts of {}\n\n", plan.cluster);
-    if plan.has_playbooks {
-        out += PLAYBOOK;
-    }
-    out += &hosts::readme::prerequisites(c, software);
+/// The text above the first section, and the sections.
+pub(super) fn hosts_page(c: &Compilation, plan: &InstallPlan) -> [String; 2] {
+    let playbook = if plan.has_playbooks { PLAYBOOK } else { "" };
+    let introduction = format!("# Configure the hosts of {}\n\n{playbook}", plan.cluster);
+    let mut out = hardware::prerequisites(c, &plan.software);
 
     out += "\n## Install the files\n\n";
     if c.design.cluster.os.family() == Family::Flatcar {
@@ -76,7 +62,7 @@ fn hosts_page(c: &Compilation, plan: &InstallPlan, software: &str) -> String {
         steps that delete it.\n\n";
     let reset = plan.steps.iter().filter(|s| matches!(s.phase, Phase::Reset | Phase::Erase));
     out += &numbered(reset.map(instruction).collect());
-    out + &hosts::readme::rails(c)
+    [introduction.trim_end().to_owned() + "\n", out + &hardware::rails(c)]
 }
 
 /// One row per file. Pools that install a file in the same way share its row.
@@ -138,7 +124,7 @@ fn numbered(lines: Vec<String>) -> String {
     lines.iter().zip(1..).map(|(line, number)| format!("{number}. {line}\n")).collect()
 }
 
-fn control_plane_page(files: &Files, plan: &InstallPlan) -> String {
+pub(crate) fn control_plane_page(files: &Files, plan: &InstallPlan) -> String {
     let mut lines = Vec::from_iter(etcd::step(files));
     lines.push("[Configure the hosts](../hosts/README.md), up to and including the reboot.".into());
     lines.extend(join_steps(plan, |step| {

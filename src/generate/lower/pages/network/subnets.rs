@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use crate::generate::Compilation;
-use crate::generate::lower::readme::table::{self, Table};
+use crate::generate::lower::pages::table::{self, Table};
 use crate::support::base::names::grouped;
 
 fn range_text(&(first, last): &(IpAddr, IpAddr)) -> String {

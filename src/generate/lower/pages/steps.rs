@@ -1,22 +1,24 @@
-//! The steps of an installation with their disruption, its prerequisites and its limits.
+//! The steps of an installation, with their disruption.
 
 use crate::support::base::compact::set_of;
 use std::fmt::Write as _;
 
+use super::Bundle;
 use crate::generate::Compilation;
-use crate::generate::lower::Artifacts;
+use crate::generate::lower::control_plane::Files;
 use crate::generate::lower::kubernetes::drained_at_once;
-use crate::generate::lower::needs::{Due, Need};
-use crate::language::design::{Capability, Component, Fabric, PoolRole};
+use crate::generate::lower::{Artifacts, install};
+use crate::language::design::{Capability, Component, Fabric};
 use crate::plan::topology::FabricPlan;
-use crate::support::base::names::{list_of, some_of};
+use crate::support::base::names::some_of;
 
-pub(super) fn order(c: &Compilation, artifacts: &Artifacts) -> String {
+pub(super) fn order(bundle: &Bundle) -> String {
+    let Bundle { c, artifacts, .. } = *bundle;
     let controlled = c.design.cluster.gitops.controlled();
     let mut out = format!(
         "\n## Installation order\n\n{} Paths are relative to the bundle.\n\n\
         | Step | Action | Disruption |\n|---|---|---|\n",
-        if has_path(artifacts, "ansible/") {
+        if artifacts.has_path("ansible/") {
             "After the hardware is cabled and has an operating system, `site.yml` performs the \
             remaining steps."
         } else {
@@ -24,11 +26,11 @@ pub(super) fn order(c: &Compilation, artifacts: &Artifacts) -> String {
             `--plan` stops after the plan, and `--uninstall` removes the design."
         }
     );
-    for (i, (action, disrupts)) in steps(c, artifacts).iter().enumerate() {
+    for (i, (action, disrupts)) in steps(bundle).iter().enumerate() {
         let _ = writeln!(out, "| {} | {action} | {disrupts} |", i + 1);
     }
     if !controlled {
-        let except = if has_path(artifacts, "kubernetes/nodes/") { " except `nodes/`" } else { "" };
+        let except = if artifacts.has_path("kubernetes/nodes/") { " except `nodes/`" } else { "" };
         let _ = writeln!(
             out,
             "\nIf the hosts and operators are already installed, `kubectl apply --server-side -k \
@@ -46,19 +48,20 @@ pub(super) fn order(c: &Compilation, artifacts: &Artifacts) -> String {
 }
 
 /// The user's own work, from the hardware to the Secrets.
-pub(super) fn of_user(c: &Compilation, needs: &[Need], artifacts: &Artifacts) -> Vec<String> {
+pub(super) fn of_user(bundle: &Bundle) -> Vec<String> {
     const ORDER: &str = "[this order](install/README.md#installation-order)";
+    let Bundle { c, artifacts, needs, .. } = *bundle;
 
     let mut steps = Vec::from_iter(hardware_steps(c, artifacts).into_iter().map(|(text, _)| text));
     let missing = crate::plan::topology::nics::count_undiscoverable(&c.design);
-    if missing > 0 && has_path(artifacts, "hosts/nics.csv") {
+    if missing > 0 && artifacts.has_path("hosts/nics.csv") {
         steps.push("Enter the missing MAC addresses (`hosts/nics.csv`), and build again".into());
     }
 
-    if has_path(artifacts, "ansible/") {
+    if artifacts.has_path("ansible/") {
         steps.push(format!("Run `site.yml` (`ansible/README.md`), which follows {ORDER}"));
     } else {
-        steps.extend(node_steps(c, artifacts).into_iter().map(|(action, _)| action));
+        steps.extend(node_steps(bundle).into_iter().map(|(action, _)| action));
         steps.push(match c.design.cluster.gitops.controlled() {
             true => "Run `sh install/install.sh --plan`, and set up the GitOps controller \
                 (`install/README.md`)"
@@ -80,7 +83,7 @@ pub(super) fn of_user(c: &Compilation, needs: &[Need], artifacts: &Artifacts) ->
             some_of(&objects)
         ));
     }
-    if has_path(artifacts, "acceptance/README.md") {
+    if artifacts.has_path("acceptance/") {
         steps.push("Run the acceptance tests (`acceptance/README.md`)".into());
     }
     steps
@@ -92,16 +95,13 @@ type Step = (String, String);
 const IMMUTABLE: &str =
     "to change the labels or topology levels of a ResourceFlavor, you must replace it";
 
-pub(super) fn has_path(artifacts: &Artifacts, path: &str) -> bool {
-    artifacts.files.keys().any(|file| file.starts_with(path))
-}
-
-fn steps(c: &Compilation, artifacts: &Artifacts) -> Vec<Step> {
+fn steps(bundle: &Bundle) -> Vec<Step> {
+    let Bundle { c, artifacts, .. } = *bundle;
     let objects = match c.design.cluster.gitops.controlled() {
         true => gitops_steps(c, artifacts),
         false => manual_steps(c, artifacts),
     };
-    [hardware_steps(c, artifacts), node_steps(c, artifacts), objects].concat()
+    [hardware_steps(c, artifacts), node_steps(bundle), objects].concat()
 }
 
 /// The work that no script of the bundle does.
@@ -117,7 +117,7 @@ fn hardware_steps(c: &Compilation, artifacts: &Artifacts) -> Vec<Step> {
             "reapplying a switch configuration may drop the switch's links".into(),
         ));
     }
-    if has_path(artifacts, "network/dhcp.csv") || has_path(artifacts, "network/dns.csv") {
+    if artifacts.has_path("network/dhcp.csv") || artifacts.has_path("network/dns.csv") {
         out.push((
             "Configure your DHCP and DNS servers (`network/README.md`)".into(),
             "none".into(),
@@ -140,19 +140,20 @@ fn hardware_steps(c: &Compilation, artifacts: &Artifacts) -> Vec<Step> {
     out
 }
 
-fn node_steps(c: &Compilation, artifacts: &Artifacts) -> Vec<Step> {
+fn node_steps(bundle: &Bundle) -> Vec<Step> {
+    let Bundle { c, artifacts, .. } = *bundle;
     let mut out = Vec::new();
-    if has_path(artifacts, "hosts/README.md") {
-        out.push(hosts(artifacts));
+    if super::hosts::has_steps(bundle) {
+        out.push(hosts(bundle));
     }
-    if has_path(artifacts, "cluster/") {
+    if artifacts.has_path("cluster/") {
         out.push(cluster(c));
     }
     out
 }
 
-fn hosts(artifacts: &Artifacts) -> Step {
-    let control_plane = if has_path(artifacts, "control-plane/README.md") {
+fn hosts(bundle: &Bundle) -> Step {
+    let control_plane = if bundle.plan.is_some() && Files::of(bundle.c).is_some() {
         " and the control plane (`control-plane/README.md`)"
     } else {
         ""
@@ -188,7 +189,7 @@ fn nodes(c: &Compilation, artifacts: &Artifacts) -> Option<Step> {
     };
     let ceph = c.design.storages.iter().any(|s| s.ceph().is_some());
     let labels = if ceph { "; Rook needs the rack labels before the first OSD starts" } else { "" };
-    has_path(artifacts, "kubernetes/nodes/").then(|| {
+    artifacts.has_path("kubernetes/nodes/").then(|| {
         (
             format!(
                 "Run `kubernetes/nodes/apply.sh` to set {action}. Run it again whenever a node \
@@ -250,11 +251,11 @@ fn manual_steps(c: &Compilation, artifacts: &Artifacts) -> Vec<Step> {
             do this before you use {first}, which does not set Pod Security labels"
         ),
     )];
-    out.retain(|_| has_path(artifacts, "kubernetes/namespaces/"));
+    out.retain(|_| artifacts.has_path("kubernetes/namespaces/"));
     out.extend(nodes(c, artifacts));
     let install = "Install the operators in order (`install/README.md`). After each operator, \
         apply the directories in `kubernetes/` that depend on it";
-    out.extend(has_path(artifacts, "install/README.md").then(|| (install.into(), drivers(c))));
+    out.extend(install::has_operators(c).then(|| (install.into(), drivers(c))));
     let mut apply = |folders: &[&str], disrupts: String| {
         let folders = present(artifacts, folders);
         if !folders.is_empty() {
@@ -295,64 +296,6 @@ fn effects_of_policies(artifacts: &Artifacts) -> String {
 /// Lists the given subdirectories of `kubernetes/` that exist in the bundle.
 fn present(artifacts: &Artifacts, folders: &[&str]) -> String {
     let present =
-        folders.iter().filter(|folder| has_path(artifacts, &format!("kubernetes/{folder}/")));
+        folders.iter().filter(|folder| artifacts.has_path(&format!("kubernetes/{folder}/")));
     present.map(|folder| format!("`kubernetes/{folder}`")).collect::<Vec<_>>().join(", ")
-}
-
-/// Lists the needs that no other section has.
-pub(super) fn write_prerequisites(needs: &[Need], out: &mut String) {
-    out.push_str(
-        "\n## Prerequisites\n\n- If your registry requires authentication, `pull_secrets` \
-        in each workload.\n",
-    );
-
-    let programs = needs.iter().filter(|need| need.kind == "Program");
-    let programs = Vec::from_iter(programs.map(|need| format!("`{}`", need.name)));
-    let _ = writeln!(out, "- The programs {}, for `install.sh`.", list_of(&programs, "and"));
-
-    for need in needs.iter().filter(|need| need.component().is_none() && need.kind != "Program") {
-        // An add-on or an operator creates most of these objects, so they are no work for the user.
-        if need.due != Due::Addon || !need.source.is_empty() {
-            let _ = writeln!(out, "- {}.", need.advice);
-        }
-    }
-}
-
-/// Lists the limits that follow from the defaults, and need no change of the design.
-pub(super) fn write_notes(c: &Compilation, out: &mut String) {
-    let mut notes = Vec::new();
-    if c.addons.releases.iter().any(|release| release.has_ephemeral_metrics()) {
-        notes.push(
-            "Prometheus loses its metrics when its node is drained. To keep them, set \
-                `metrics = true` on a storage that is not a file server.",
-        );
-    }
-
-    let servers = c.design.workloads.iter();
-    let unscraped =
-        servers.filter(|it| crate::plan::objects::metrics::is_unscraped_server(&c.design, it));
-    let names = Vec::from_iter(unscraped.map(|server| format!("`{}`", server.name)));
-    let note =
-        format!("Monitoring does not scrape {}. It needs a port named `metrics`.", some_of(&names));
-    notes.extend((!names.is_empty()).then_some(note.as_str()));
-
-    let mut untainted = c
-        .design
-        .pools
-        .iter()
-        .filter(|pool| !pool.taint && pool.role == PoolRole::Declared)
-        .peekable();
-    if c.design.installs_cluster()
-        && untainted.peek().is_some()
-        && untainted.all(|pool| pool.gpu.is_some())
-    {
-        notes.push(
-            "The add-ons run on GPU nodes, because no pool has only CPUs. Draining a GPU node \
-                can therefore interrupt the queues, the gateway or monitoring.",
-        );
-    }
-
-    if !notes.is_empty() {
-        let _ = writeln!(out, "\n## Notes\n\n- {}", notes.join("\n- "));
-    }
 }

@@ -1,0 +1,33 @@
+//! Lists the operators and objects that must already exist in the cluster. `install/README.md`
+//! documents them, and `aic diff --live` checks for them.
+
+use std::collections::BTreeSet;
+
+use super::needs::existing::declared;
+pub use super::needs::existing::{brought, release};
+use super::needs::{self, Need};
+use super::{Content, pages};
+use crate::generate::Compilation;
+
+/// The kind and name of each existing object that the bundle depends on.
+pub fn objects(c: &Compilation) -> BTreeSet<(&'static str, String)> {
+    let mut all = declared(c);
+    for need in of_bundle(c) {
+        if need.kind == "Namespace" {
+            all.insert(("Namespace", need.name));
+        }
+    }
+    all
+}
+
+/// Renders the README section about existing components.
+pub fn page(c: &Compilation) -> Option<String> {
+    pages::installation::existing(&c.design.cluster, &of_bundle(c))
+}
+
+fn of_bundle(c: &Compilation) -> Vec<Need> {
+    match super::unmirrored(c).files.get(needs::PATH) {
+        Some(Content::Text(table)) => needs::read(table),
+        _ => Vec::new(),
+    }
+}

@@ -1,0 +1,43 @@
+//! `network/README.md`.
+
+mod cabling;
+pub(super) mod connectivity;
+mod subnets;
+
+use super::Bundle;
+use crate::generate::Compilation;
+use crate::generate::lower::Content;
+use crate::generate::lower::network::site::{leased, records};
+
+pub(super) fn page(bundle: &Bundle) -> Option<Content> {
+    let connectivity = connectivity::section(bundle.c, bundle.artifacts);
+    if bundle.c.design.fabrics.is_empty() {
+        return Some(Content::Text(format!("# Network\n{}", connectivity?)));
+    }
+
+    // The analysis of the fabrics is slow, so the page is rendered only if it is written.
+    let parts = cabling::parts(bundle.artifacts);
+    Some(Content::Stream(Box::new(move |c, out| {
+        let sections = [
+            cabling::page(c, &parts),
+            cabling::uplinks(c),
+            cabling::routed_uplinks(c),
+            dhcp_and_dns(c),
+            connectivity.clone().unwrap_or_default(),
+        ];
+        out.write_all(sections.concat().as_bytes())
+    })))
+}
+
+fn dhcp_and_dns(c: &Compilation) -> String {
+    let dhcp = leased(c).next().map(|_| {
+        "\nThe addresses in `dhcp.csv` are not configured statically on the hosts. Reserve each \
+        address on your DHCP server, by MAC address or by the host name that the host sends. If a \
+        node's address changes, the node must join the cluster again.\n"
+    });
+    let dns = records(c).next().map(|_| {
+        "\nAdd the records in `dns.csv` to your DNS server before the hosts join the \
+            cluster.\n"
+    });
+    dhcp.into_iter().chain(dns).collect()
+}
