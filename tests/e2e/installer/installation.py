@@ -1,6 +1,7 @@
 """Runs install.sh twice, and compares the cluster with the charts."""
 
 import os
+import re
 import subprocess
 import sys
 import time
@@ -44,13 +45,25 @@ def capabilities() -> list[str]:
     return ["--api-versions", ",".join(apis), "--kube-version", api.call("GET", "/version")["gitVersion"]]
 
 
+def release_values(name: str) -> str:
+    """With Flux or Argo CD, the values of the pod network are in install.sh."""
+    file = Path("build/install", name, "values.yaml")
+    if file.exists():
+        return file.read_text()
+
+    script = Path("build/install/install.sh").read_text()
+    inline = re.search(rf"helm upgrade --install {name} [^\n]*<<'([^']+)'\n(.*?)\n\1\n", script, re.DOTALL)
+    assert inline, f"the bundle has no values for the release {name}"
+    return inline[2]
+
+
 def chart_definitions(release: dict[str, str], server: list[str]) -> set[str]:
     """Asks Helm for the CRDs of the templates and of crds/, without the installer's code."""
     name, chart = release["name"], release["chart"]
     source = [f"build/install/{chart}"] if release["repository"] == "-" else [chart, "--version", release["version"]]
-    options = ["--namespace", release["namespace"], "--values", f"build/install/{name}/values.yaml"]
+    options = ["--namespace", release["namespace"], "--values", "-", "--include-crds"]
 
-    rendered = load(sh("helm", "template", name, *source, *options, *server, "--include-crds"))
+    rendered = load(sh("helm", "template", name, *source, *options, *server, stdin=release_values(name)))
     return {item["metadata"]["name"] for item in rendered if item["kind"] == "CustomResourceDefinition"}
 
 
