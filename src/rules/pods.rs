@@ -120,16 +120,6 @@ impl<'a> Pod<'a> {
         self.role().is_none_or(|role| role.name == self.workload.roles()[0].name)
     }
 
-    /// The names and literal values of the variables in all containers.
-    pub fn variables(&self) -> Vec<(&'a str, &'a str)> {
-        let Source::Written(group) = self.source else {
-            return self.workload.env.iter().map(|(name, value)| (&**name, &**value)).collect();
-        };
-        let entries = group.pods.node.all("spec.containers.*.env.*");
-        let literal = entries.filter(|entry| entry.has("value"));
-        literal.map(|entry| (entry.str("name"), entry.str("value"))).collect()
-    }
-
     pub fn name(&self) -> &str {
         match &self.source {
             Source::Generated(part) => &part.name,

@@ -11,6 +11,8 @@ use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Object, Pods};
 use crate::language::design::{Engine, Pool, Role, Workload};
 use crate::plan::nodes::PodShape;
+use crate::plan::nodes::final_pod::containers::Container;
+pub use crate::plan::nodes::final_pod::containers::Variable;
 use crate::plan::nodes::final_pod::{GpuKind, PodGpus};
 pub use crate::plan::nodes::resources::is_gpu;
 use crate::plan::nodes::resources::ports;
@@ -293,7 +295,7 @@ impl<'a> Context<'a> {
         let mut program = Program {
             name: ["workload `", &workload.name, "`"].concat(),
             pool,
-            env: variables(workload),
+            env: Container::variables(workload, pod.role()),
             image: (workload.image.as_str(), workload.at.field("image")),
             rdma: workload.rdma,
             gpus: gpus.count,
@@ -455,18 +457,6 @@ fn container_gpus(container: &Arc<Node>) -> i128 {
 /// Whether a container requests GPUs or claims devices.
 pub fn has_gpus(container: &Arc<Node>) -> bool {
     container_gpus(container) > 0 || container.has("resources.claims")
-}
-
-/// The name, value and source location of an environment variable.
-pub type Variable<'a> = (&'a str, &'a str, Span);
-
-fn variables(workload: &Workload) -> Vec<Variable<'_>> {
-    if workload.env.is_empty() {
-        return Vec::new();
-    }
-    // The entries of a map have no spans of their own.
-    let at = workload.at.field("env");
-    workload.env.iter().map(|(name, value)| (name.as_str(), value.as_str(), at)).collect()
 }
 
 fn container_name(object: &Object, container: &Node) -> String {

@@ -14,6 +14,7 @@ pub mod enum_values;
 pub mod examples;
 mod existing_objects;
 mod extras;
+mod final_pages;
 mod final_pods;
 mod first_day;
 pub mod first_installation;

@@ -69,3 +69,23 @@ fn a_faulty_price_list_is_reported() {
         assert_eq!(!page.is_empty(), is_written, "{rows}: {errors}");
     }
 }
+
+#[test]
+fn every_amount_has_the_same_decimals() {
+    let (_, page, _) = propose(PRICES);
+    assert!(page.contains(">5,000.00<") && !page.contains(">5,000<"), "{page}");
+
+    let (_, page, _) = propose("model,price\nhgx_h100_8u,250000\nserver_1u,5000\n");
+    assert!(page.contains(">5,000<") && !page.contains(".00<"), "{page}");
+}
+
+#[test]
+fn the_demand_has_the_parameters_of_the_requirements() {
+    let design = std::fs::read_to_string("examples/serving/cluster.aic").unwrap();
+    let dir = directory(&[("cluster.aic", &design)]);
+    aic(dir.path(), &["capacity", "--html", "page.html", "--set", "concurrent=59"]);
+
+    let page = std::fs::read_to_string(dir.path().join("page.html")).unwrap();
+    assert!(page.contains("serves 59 requests at once") && page.contains("token time: 40ms"));
+    assert!(!page.contains("model hosts"));
+}

@@ -20,7 +20,7 @@ const STAGES: [&str; 7] = [
     "artifacts Artifacts Content FolderSettings Stream kinds metrics object proxy yaml",
     "acceptance control_plane distributions hosts install kubernetes network provision users",
     "passes images",
-    "choices effects needs recoveries",
+    "choices effects needs recoveries settings",
     "ready",
     "pages",
     "existing job plan",

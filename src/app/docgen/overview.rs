@@ -2,8 +2,9 @@
 
 use super::{Links, Page};
 use crate::generate::Compilation;
-use crate::generate::lower::choices_of;
 use crate::generate::lower::pages::{cluster, table::Files};
+use crate::generate::lower::settings::Settings;
+use crate::generate::lower::{choices_of, patched};
 use crate::generate::picture::{fabric, gateway, overview, rack};
 use crate::language::design::{Host, HostId};
 
@@ -13,9 +14,7 @@ const MAX_LISTED: usize = 200;
 pub(super) fn page(c: &Compilation, links: &Links) -> Page {
     let design = &c.design;
     let has_plan = !c.has_errors();
-    let choices = if has_plan { choices_of(c) } else { &[] };
-    let cluster = cluster::Page { c, choices, files: &Files::default(), release: "" };
-    let tables = if has_plan { cluster.pools() + &cluster.details() } else { String::new() };
+    let tables = if has_plan { tables(c) } else { String::new() };
 
     let rows: String =
         design.hosts.with_ids().take(MAX_LISTED).map(|(id, host)| row(c, id, host)).collect();
@@ -23,7 +22,7 @@ pub(super) fn page(c: &Compilation, links: &Links) -> Page {
         "# {}\n\n{}{tables}\n## Hosts\n\n| Host | System | Pool | Address \
         |\n|---|---|---|---|\n{rows}{}",
         design.cluster.name,
-        cluster.sentence(),
+        cluster::sentence(c),
         if design.hosts.len() > MAX_LISTED { "| … | | | |\n" } else { "" },
     );
     let mut page = Page::new("This design", "overview.html".into(), "Overview", &text, links);
@@ -36,6 +35,15 @@ pub(super) fn page(c: &Compilation, links: &Links) -> Page {
     }
 
     page
+}
+
+fn tables(c: &Compilation) -> String {
+    let (artifacts, applied) = patched(c);
+    let settings = &Settings::of(c, &artifacts, &applied);
+
+    let files = &Files::default();
+    let page = cluster::Page { c, choices: choices_of(c), settings, files, release: "" };
+    page.pools() + &page.details()
 }
 
 fn row(c: &Compilation, id: HostId, host: &Host) -> String {

@@ -8,13 +8,13 @@ use serde_json::Value;
 
 use super::{Program, Server};
 use crate::generate::Compilation;
-use crate::language::design::{Network, NetworkId, Pool, Rack, Workload};
+use crate::generate::view::{self, power::Power};
+use crate::language::design::{Network, NetworkId};
 use crate::plan::topology::FabricPlan;
 use crate::plan::topology::addresses::capacity;
 use crate::plan::topology::racks::Load;
 use crate::support::base::names::{count_of, grouped};
-use crate::support::base::quantity::find_unit;
-use crate::support::base::{Dimension, FileId, Quantity, Span};
+use crate::support::base::{FileId, Span};
 
 /// A declaration's header span and its hint text.
 type Total = (Span, String);
@@ -60,16 +60,25 @@ pub fn totals(program: &Program, file: FileId) -> Vec<Total> {
     all.into_iter().flatten().filter(|(head, _)| head.file == file).collect()
 }
 
+/// The hint of an array shows its fullest rack.
 fn racks(c: &Compilation) -> Vec<Total> {
-    let racks = c.design.racks.iter().zip(c.topology.loads(&c.design));
-    racks.map(|(rack, load)| (rack.at.head, rack_usage(rack, load))).collect()
-}
+    let racks = Vec::from_iter(c.design.racks.iter().zip(c.topology.loads(&c.design)));
 
-fn rack_usage(rack: &Rack, load: &Load) -> String {
-    let draws = Quantity::new(load.power.value, Dimension::Power);
-    let draws = Quantity { unit: find_unit("kW"), ..draws };
-    let budget = rack.power.map_or(String::new(), |budget| format!(" of {budget}"));
-    format!("{draws}{budget}, {} of {}U", load.units, rack.height)
+    let mut totals = Vec::new();
+    for array in racks.chunk_by(|(a, _), (b, _)| a.at.head == b.at.head) {
+        let fullest = array.iter().rev().max_by_key(|(_, load)| Power::of(load).watts);
+        let Some((rack, load)) = fullest else { continue };
+
+        let is_alike = |(_, other): &(_, &Load)| {
+            other.units == load.units && other.power.value == load.power.value
+        };
+        let name =
+            if array.iter().all(is_alike) { String::new() } else { format!("{}: ", rack.name) };
+        let budget = rack.power.map_or(String::new(), |budget| format!(" of {budget}"));
+        let (power, units) = (Power::of(load).text(), load.units);
+        totals.push((rack.at.head, format!("{name}{power}{budget}, {units} of {}U", rack.height)));
+    }
+    totals
 }
 
 fn fabrics(c: &Compilation) -> Vec<Total> {
@@ -98,7 +107,18 @@ fn address_usage(c: &Compilation, id: NetworkId, network: &Network) -> String {
 }
 
 fn pools(c: &Compilation) -> Vec<Total> {
-    c.design.pools.iter().map(|pool| (pool.at.head, members(c, pool))).collect()
+    let views = view::pools::all(c);
+
+    let mut totals = Vec::new();
+    for (id, pool) in c.design.pools.with_ids() {
+        let hosts = count_of(pool.hosts.len(), "host");
+        let text = match views.iter().find(|view| view.id == id).map(|view| view.count_gpus()) {
+            None | Some(0) => hosts,
+            Some(gpus) => format!("{hosts}, {}", count_of(gpus, "GPU")),
+        };
+        totals.push((pool.at.head, text));
+    }
+    totals
 }
 
 fn gateways(c: &Compilation) -> Vec<Total> {
@@ -110,27 +130,14 @@ fn gateways(c: &Compilation) -> Vec<Total> {
         .collect()
 }
 
-fn members(c: &Compilation, pool: &Pool) -> String {
-    let hosts = count_of(pool.hosts.len(), "host");
-    match count_gpus(c, pool) {
-        0 => hosts,
-        gpus => format!("{hosts}, {}", count_of(gpus, "GPU")),
-    }
-}
-
-fn count_gpus(c: &Compilation, pool: &Pool) -> usize {
-    let hosts = pool.hosts.iter().map(|host| &c.design.hosts[*host]);
-    hosts.map(|host| host.system.gpus().count()).sum()
-}
-
 fn workloads(c: &Compilation) -> Vec<Total> {
-    let workloads = c.design.workloads.iter();
-    workloads.filter_map(|workload| Some((workload.at.head, accelerators(workload)?))).collect()
-}
-
-fn accelerators(workload: &Workload) -> Option<String> {
-    let gpus = workload.nodes * workload.replicas * workload.gpus;
-    (gpus > 0).then(|| count_of(gpus as usize, "GPU"))
+    let mut totals = Vec::new();
+    for (id, workload) in c.design.workloads.with_ids() {
+        let gpus = view::workloads::gpus(c, id);
+        let unit = if workload.slice.is_some() { "MIG instance" } else { "GPU" };
+        totals.extend((gpus > 0).then(|| (workload.at.head, count_of(gpus as usize, unit))));
+    }
+    totals
 }
 
 /// The GPU memory calculation of the workload at `head`, in Markdown, if it contains `target`.

@@ -59,7 +59,7 @@ impl Compilation {
     #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI uses it"))]
     pub(crate) fn check_patches(&mut self, levels: &Levels) {
         if self.design.changes_objects() && !self.has_errors() {
-            let (bundle, Applied { diagnostics: mut found, changes }) = patched(self);
+            let (bundle, Applied { diagnostics: mut found, changes, .. }) = patched(self);
             found.extend(final_objects::examine(self, &bundle, &changes, &[]));
 
             let known = self.diagnostics.len();
@@ -85,7 +85,7 @@ impl Compilation {
     }
 
     fn check_objects(&mut self, bundle: &Artifacts, applied: Applied, levels: &Levels) {
-        let Applied { mut diagnostics, changes } = applied;
+        let Applied { mut diagnostics, changes, .. } = applied;
         diagnostics.extend(references::examine(self, bundle));
         diagnostics.extend(pod_security::examine(self, bundle));
         diagnostics.extend(admission::examine(self, bundle));

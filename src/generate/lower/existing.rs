@@ -12,6 +12,7 @@ use crate::generate::Compilation;
 /// The kind and name of each existing object that the bundle depends on.
 pub fn objects(c: &Compilation) -> BTreeSet<(&'static str, String)> {
     let mut all = declared(c);
+    all.retain(|(kind, _)| *kind != "Namespace");
     for need in of_bundle(c) {
         if need.kind == "Namespace" {
             all.insert(("Namespace", need.name));

@@ -22,6 +22,7 @@ mod choices;
 mod effects;
 pub(crate) mod needs;
 pub(crate) mod recoveries;
+pub(crate) mod settings;
 
 // The scripts that read those facts.
 mod ready;
@@ -33,6 +34,8 @@ pub mod existing;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod job;
 pub mod plan;
+
+use std::sync::Arc;
 
 use crate::generate::Compilation;
 use crate::language::design::Component;
@@ -110,6 +113,7 @@ pub(crate) fn patched(c: &Compilation) -> (Artifacts, patches::Applied) {
     c.recoveries.get_or_init(|| recoveries::read_recoveries(c, &artifacts));
     let needs = needs::Needs::of(c, &artifacts, &programs);
     let effects = effects::of_hosts(c, &artifacts);
+    let settings = Arc::new(settings::Settings::of(c, &artifacts, &applied));
     c.chosen.get_or_init(|| choices::collect(c, &artifacts));
 
     // The scripts and their tables.
@@ -122,6 +126,7 @@ pub(crate) fn patched(c: &Compilation) -> (Artifacts, patches::Applied) {
         artifacts: &artifacts,
         needs: &needs.list,
         effects: &effects,
+        settings: &settings,
         plan: install_plan.as_ref(),
     });
     artifacts.files.extend(pages);

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use super::{Drawing, RAILS, fit, width_of};
 use crate::generate::Compilation;
-use crate::plan::nodes::resources::is_gpu;
+use crate::generate::view::queues::gpus_in;
 use crate::plan::nodes::{Nodes, Resources};
 use crate::support::base::names::{count_of, grouped};
 
@@ -89,12 +89,9 @@ impl View<'_> {
     }
 
     fn heading(&self, is_large: bool) -> Drawing {
-        let gpus = |resources: &Resources| {
-            resources.iter().filter(|(name, _)| is_gpu(name)).map(|(_, count)| *count).sum::<i128>()
-        };
-
         let shapes = || self.nodes.pods.iter().flatten();
-        let used = shapes().map(|shape| gpus(&shape.requests) * shape.placed.len() as i128).sum();
+        let used =
+            shapes().map(|shape| gpus_in(&shape.requests) * shape.placed.len() as i128).sum();
         let allocatable =
             self.design.hosts.ids().into_iter().filter_map(|host| self.nodes.allocatable(host));
         let placed: usize = shapes().map(|shape| shape.placed.len()).sum();
@@ -105,7 +102,7 @@ impl View<'_> {
             grouped(placed as i128),
             count_of(pods, "pod"),
             grouped(used),
-            grouped(allocatable.map(gpus).sum()),
+            grouped(allocatable.map(gpus_in).sum()),
             if is_large { "rack" } else { "host" }
         );
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Drawing, RAILS, fit};
 use crate::generate::Compilation;
+use crate::generate::view::Totals;
 use crate::language::design::{FabricId, HostId, NetworkId};
 use crate::support::base::compact::set_of;
 use crate::support::base::names::count_of;
@@ -30,13 +31,8 @@ pub fn draw(c: &Compilation) -> Drawing {
     let left = if d.fabrics.is_empty() { 16.0 } else { LEFT };
     let width = (left + STEP * above.len().max(below.len()) as f64).max(480.0);
     let mut out = Drawing::new(width, bottom + HEIGHT + 16.0);
-    let gpus = d
-        .hosts
-        .iter()
-        .filter(|host| host.machine.is_none())
-        .map(|host| host.system.gpus().count())
-        .sum();
-    let totals = [count_of(d.hosts.len(), "host"), count_of(gpus, "GPU")].join(" · ");
+    let planned = Totals::of(c);
+    let totals = [count_of(planned.hosts, "host"), count_of(planned.gpus, "GPU")].join(" · ");
     out.text(16.0, 26.0, "title", &format!("cluster {}", d.cluster.name));
     out.text(
         16.0,

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use crate::generate::view::power::Power;
 use crate::language::design::{Host, Rack, RackId, RackSwitch};
 use crate::support::base::Table;
 use rustc_hash::FxHashMap;
@@ -231,10 +232,7 @@ fn at_least(sum: &Sum) -> &'static str {
 
 fn power(rack: &Rack, load: &Load) -> String {
     let budget = rack.power.map_or(String::new(), |power| format!(" of {power}"));
-    if let Some(estimate) = load.estimated_power() {
-        return format!("estimated {:.1} kW{budget}", to_f64(estimate) / 1000.0);
-    }
-    format!("{}{:.1} kW{budget}", at_least(&load.power), to_f64(load.power.value) / 1000.0)
+    Power::of(load).text() + &budget
 }
 
 fn heat_and_weight(load: &Load) -> String {

@@ -1,7 +1,9 @@
-//! One view of a cluster, for the bundle's first page, `aic doc` and proposals.
+//! The planned figures of a cluster. Each has one calculation, which the pages, the drawings, the
+//! build's summary, the editor's hints and the proposals read.
 
 pub(crate) mod fabrics;
 pub(crate) mod pools;
+pub(crate) mod power;
 pub(crate) mod queues;
 pub(crate) mod stores;
 pub(crate) mod workloads;

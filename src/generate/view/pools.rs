@@ -4,20 +4,26 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use crate::generate::Compilation;
-use crate::language::design::Pool;
-use crate::plan::nodes::{NodeTaint, Resources, resources, runtime};
+use crate::language::design::{Pool, PoolId};
+use crate::plan::nodes::{Resources, resources, runtime};
 use crate::support::base::compact::{Order as _, set_of};
 
 pub(crate) struct PoolView<'a> {
+    pub id: PoolId,
     pub pool: &'a Pool,
     /// The number of physical GPUs of each model.
     pub gpus: BTreeMap<&'a str, usize>,
     /// The GPU resources of all nodes, after MIG and sharing.
     pub offered: Resources,
-    pub taints: &'a [NodeTaint],
     pub runtime_class: Option<String>,
     /// The RDMA resources that a host has.
     pub rdma: Vec<String>,
+}
+
+impl PoolView<'_> {
+    pub fn count_gpus(&self) -> usize {
+        self.gpus.values().sum()
+    }
 }
 
 /// The pools that have hosts, those with the most GPUs first.
@@ -43,15 +49,15 @@ pub(crate) fn all(c: &Compilation) -> Vec<PoolView<'_>> {
 
         let provided = || runtime::provided_class(design, pool).map(str::to_owned);
         views.push(PoolView {
+            id,
             pool,
             gpus,
             offered,
-            taints: &c.nodes.taints[id],
             runtime_class: runtime::class(design, pool).map(|(name, _)| name).or_else(provided),
             rdma: set_of(rdma).into_iter().collect(),
         });
     }
 
-    views.order_by_key(|view| Reverse(view.gpus.values().sum::<usize>()));
+    views.order_by_key(|view| Reverse(view.count_gpus()));
     views
 }

@@ -1,7 +1,7 @@
 //! The GPU quotas of the queues, beside the GPUs that there are.
 
 use crate::generate::Compilation;
-use crate::language::design::{Queue, Scheduler};
+use crate::language::design::{Queue, QueueId, Scheduler};
 use crate::plan::nodes::Resources;
 use crate::plan::nodes::resources::is_gpu;
 use crate::support::base::compact::set_of;
@@ -9,12 +9,14 @@ use crate::support::base::compact::set_of;
 /// The pools to which a quota applies.
 pub(crate) struct Scope<'a> {
     pub pools: Vec<&'a str>,
+    /// The first flavor of these pools.
+    pub flavor: &'a str,
     pub total: i128,
     /// What the quota counts, in the singular.
     pub unit: &'static str,
 }
 
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) enum Allowance {
     /// The queue cannot use these pools.
     #[default]
@@ -22,11 +24,13 @@ pub(crate) enum Allowance {
     Unlimited,
     Quota {
         nominal: i64,
-        borrow: i64,
+        /// `None` without a limit.
+        borrow: Option<i64>,
     },
 }
 
 pub(crate) struct QueueView<'a> {
+    pub id: QueueId,
     pub queue: &'a Queue,
     /// By scope.
     pub allowances: Vec<Allowance>,
@@ -49,10 +53,9 @@ pub(crate) fn all(c: &Compilation) -> (Vec<Scope<'_>>, Vec<QueueView<'_>>) {
     }
 
     let mut requested = design.queues.map(|_| 0);
-    for (workload, shapes) in design.workloads.iter().zip(&c.nodes_in_service().pods) {
+    for (id, workload) in design.workloads.with_ids() {
         if let Some(queue) = workload.queue {
-            let gpus = shapes.iter().map(|shape| gpus_in(&shape.requests) * shape.count as i128);
-            requested[queue] += gpus.sum::<i128>();
+            requested[queue] += super::workloads::gpus(c, id);
         }
     }
 
@@ -63,11 +66,11 @@ pub(crate) fn all(c: &Compilation) -> (Vec<Scope<'_>>, Vec<QueueView<'_>>) {
             match inside.map(|quota| [quota.share.gpus, quota.share.borrow]).reduce(sum) {
                 None => Allowance::Closed,
                 Some(_) if queue.gpus.is_none() => Allowance::Unlimited,
-                Some([nominal, borrow]) => Allowance::Quota { nominal, borrow },
+                Some([nominal, borrow]) => Allowance::Quota { nominal, borrow: Some(borrow) },
             }
         };
         let allowances = groups.iter().map(allowance).collect();
-        views.push(QueueView { queue, allowances, requested: requested[id] });
+        views.push(QueueView { id, queue, allowances, requested: requested[id] });
     }
     (groups.iter().map(|flavors| scope(c, flavors)).collect(), views)
 }
@@ -90,6 +93,7 @@ fn scope<'a>(c: &'a Compilation, indices: &[usize]) -> Scope<'a> {
 
     Scope {
         pools: pools.into_iter().map(|pool| c.design.pools[*pool].name.as_str()).collect(),
+        flavor: &c.nodes_in_service().admission.quotas.flavors[indices[0]].name,
         total,
         unit: if has_whole_gpus { "GPU" } else { "MIG instance" },
     }

@@ -21,7 +21,6 @@ pub(crate) struct Store<'a> {
     pub storage: &'a Storage,
     pub part: Option<&'a StoragePart>,
     pub class: Option<String>,
-    pub is_default: bool,
     pub request: Request,
     pub raw: Option<Rational>,
     pub usable: Option<Rational>,
@@ -64,7 +63,6 @@ impl Store<'_> {
 
 pub(crate) fn all(c: &Compilation) -> Vec<Store<'_>> {
     let (design, topology) = (&c.design, &c.topology);
-    let default = design.default_class();
 
     let mut stores = Vec::new();
     for (id, storage) in design.storages.with_ids() {
@@ -82,7 +80,6 @@ pub(crate) fn all(c: &Compilation) -> Vec<Store<'_>> {
             stores.push(Store {
                 storage,
                 part,
-                is_default: class.is_some() && class == default,
                 class,
                 request,
                 raw: whole.raw,

@@ -33,12 +33,16 @@ impl PodBlock<'_> {
 impl Workload {
     /// The blocks for the pods of one part, in the order in which they are merged.
     pub(crate) fn pod_blocks(&self) -> Vec<PodBlock<'_>> {
+        self.pod_blocks_for(self.as_role.as_deref())
+    }
+
+    pub(crate) fn pod_blocks_for<'a>(&'a self, role: Option<&'a Role>) -> Vec<PodBlock<'a>> {
         let of_workload = self.pod.as_ref().map(|value| PodBlock {
             value,
             key: PodBlock::FIELD.into(),
             at: &self.at,
         });
-        let of_role = self.as_role.as_ref().and_then(|role| self.block_of(role));
+        let of_role = role.and_then(|role| self.block_of(role));
         of_workload.into_iter().chain(of_role).collect()
     }
 

@@ -1,7 +1,7 @@
 //! Records the design's assertions with their results, as the requirements of a proposal.
 
 use super::Lang;
-use super::value::{Env, Value};
+use super::value::{BindingKind, Env, Value};
 use crate::language::syntax::ast::{Expr, ExprKind, Operator};
 use crate::support::base::names::grouped;
 use crate::support::base::quantity::decimal;
@@ -27,6 +27,8 @@ pub(crate) struct Requirement {
     pub value: Option<String>,
     /// Such as `at most 275kW`.
     pub limit: Option<String>,
+    /// The names and values of the numeric parameters that the condition reads.
+    pub parameters: Vec<(String, String)>,
     pub is_estimate: bool,
     pub reads_speed: bool,
 }
@@ -56,14 +58,50 @@ impl Lang<'_> {
             _ => Vec::from_iter(docs.iter().map(|line| line.trim())).join(" "),
         };
         let (value, limit) = self.value_and_limit(condition, env).unwrap_or_default();
-        let requirement =
-            Requirement { span, label, verdict, value, limit, is_estimate, reads_speed };
+        let parameters = self.parameters_of(condition, env);
+        let requirement = Requirement {
+            span,
+            label,
+            verdict,
+            value,
+            limit,
+            parameters,
+            is_estimate,
+            reads_speed,
+        };
 
         let mut all = self.requirements.borrow_mut();
         match known {
             Some(known) => all[known] = requirement,
             None => all.push(requirement),
         }
+    }
+
+    /// Follows the top-level `let`s, but no declaration, because those describe the solution.
+    fn parameters_of(&self, condition: &Expr, env: &Env) -> Vec<(String, String)> {
+        let module = self.modules.borrow()[env.module_id()].clone();
+        let (mut open, mut seen, mut found) = (vec![condition.clone()], Vec::new(), Vec::new());
+
+        while let Some(expression) = open.pop() {
+            let ExprKind::Name(name) = &*expression.kind else {
+                open.extend(operands(&expression).into_iter().rev().cloned());
+                continue;
+            };
+            let Some(binding) = module.first(name).filter(|it| !seen.contains(&it.span)) else {
+                continue;
+            };
+
+            seen.push(binding.span);
+            match &binding.kind {
+                BindingKind::Let { value, .. } => open.push(value.clone()),
+                BindingKind::Param { lazy, .. } => {
+                    let text = lazy.value.borrow().as_ref().and_then(number_text);
+                    found.extend(text.map(|text| (name.to_string(), text)));
+                }
+                _ => {}
+            }
+        }
+        found
     }
 
     /// The value and the limit of a comparison. The limit is on the right, unless only the left
@@ -91,6 +129,24 @@ impl Lang<'_> {
         let [value, limit] = texts(&value, &limit, is_literal(sides[1]));
         let relation = relations[usize::from(is_swapped)];
         Some((value, limit.map(|limit| format!("{relation} {limit}"))))
+    }
+}
+
+fn operands(expression: &Expr) -> Vec<&Expr> {
+    match &*expression.kind {
+        ExprKind::Group(inner) | ExprKind::Unary(_, inner) => vec![inner],
+        ExprKind::Binary(_, left, right, _) => vec![left, right],
+        ExprKind::Choose(condition, first, second) => vec![condition, first, second],
+        ExprKind::Call(_, arguments) => arguments.iter().collect(),
+        _ => Vec::new(),
+    }
+}
+
+fn number_text(value: &Value) -> Option<String> {
+    match value {
+        Value::Int(number) => Some(grouped((*number).into())),
+        Value::Float(_) | Value::Quantity(_) => value.text(),
+        _ => None,
     }
 }
 

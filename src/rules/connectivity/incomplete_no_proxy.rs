@@ -1,7 +1,7 @@
 use ipnet::IpNet;
 
 use crate::language::design::Design;
-use crate::rules::pods::Pod;
+use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -21,22 +21,35 @@ const WHY: &str =
 
 fn check(cx: &Context, report: &mut Report) {
     report.extend(undeclared_range(cx.design));
-    for pod in cx.pods().iter().filter(|pod| pod.is_first()) {
-        report.extend(check_proxy_env(cx.design, pod));
-        report.extend(invalid_url(pod));
-    }
+    cx.check_programs(report, |program| {
+        let found = [check_proxy_env(cx.design, program), invalid_url(program)];
+        found.into_iter().flatten().map(|found| dated(found, program)).collect::<Vec<_>>()
+    });
 }
 
-fn invalid_url(pod: &Pod) -> Option<Diagnostic> {
-    let (name, _) = pod.variables().into_iter().find(|(name, text)| {
+/// Earlier releases read only literal values, and those of all containers of a pod together.
+fn dated(diagnostic: Diagnostic, program: &Program) -> Diagnostic {
+    let is_new = match (program.container, program.pods) {
+        (Some(container), Some(pods)) => {
+            pods.containers().0.len() > 1
+                || container.has("envFrom")
+                || container.all("env.*").any(|entry| entry.has("valueFrom.configMapKeyRef"))
+        }
+        _ => program.workload.is_some_and(|workload| diagnostic.span() != workload.at.set("env")),
+    };
+    if is_new { diagnostic.since("0.11.0") } else { diagnostic }
+}
+
+fn invalid_url(program: &Program) -> Option<Diagnostic> {
+    let (name, _, at) = program.env.iter().find(|(name, text, _)| {
         ["http_proxy", "https_proxy"].contains(&&*name.to_lowercase())
             && !text.contains(['$', '{', '<'])
             && url::Url::parse(text) == Err(url::ParseError::InvalidPort)
     })?;
-    let message = format!("`{name}` of {} has an invalid port", pod.subject());
+    let message = format!("`{name}` of {} has an invalid port", program.name);
     let warning = RULE.diagnostic(message).with_severity(Severity::Warning);
     let help = "use a URL such as `http://proxy.example.com:3128`";
-    Some(warning.at(pod.at().field(&format!("env.{name}")), "here").help(help))
+    Some(warning.at(*at, "here").help(help))
 }
 
 fn undeclared_range(design: &Design) -> Option<Diagnostic> {
@@ -60,17 +73,19 @@ fn undeclared_range(design: &Design) -> Option<Diagnostic> {
     })
 }
 
-fn check_proxy_env(design: &Design, pod: &Pod) -> Option<Diagnostic> {
-    let variables = pod.variables();
+fn check_proxy_env(design: &Design, program: &Program) -> Option<Diagnostic> {
     let var = |key: &str| {
-        variables.iter().find(|(name, text)| name.eq_ignore_ascii_case(key) && !text.is_empty())
+        program
+            .env
+            .iter()
+            .find(|(name, text, _)| name.eq_ignore_ascii_case(key) && !text.is_empty())
     };
     let (proxy, no_proxy) = (var("https_proxy").or(var("http_proxy")), var("no_proxy"));
-    let (name, _) =
+    let (.., at) =
         if design.cluster.proxy.is_some() { no_proxy? } else { no_proxy.unwrap_or(proxy?) };
 
     let entries: Vec<&str> =
-        no_proxy.iter().flat_map(|(_, text)| text.split(',')).map(str::trim).collect();
+        no_proxy.iter().flat_map(|(_, text, _)| text.split(',')).map(str::trim).collect();
     let covers = |range: &IpNet| {
         entries
             .iter()
@@ -79,8 +94,8 @@ fn check_proxy_env(design: &Design, pod: &Pod) -> Option<Diagnostic> {
     let range = design.inner_ranges().into_iter().flatten().find(|range| !covers(range))?;
 
     Some(
-        RULE.diagnostic(format!("{} sends cluster traffic for {range} to a proxy", pod.subject()))
-            .at(pod.at().field(&format!("env.{name}")), "`NO_PROXY` does not include this range")
+        RULE.diagnostic(format!("{} sends cluster traffic for {range} to a proxy", program.name))
+            .at(*at, "`NO_PROXY` does not include this range")
             .why(WHY)
             .help(
                 "replace the variables with `cluster { proxy { url = …, except = […] } }`, which \

@@ -1,16 +1,23 @@
 use crate::language::design::{StorageWord, Volume, VolumeId};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::compact::set_of;
+use crate::support::base::names::some_of;
 use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1222",
     severity: Severity::Warning,
-    summary: "workloads in two namespaces mount one volume, but do not share its data",
+    summary: "a volume is in several namespaces, which do not share its data",
     since: "0.4.0",
     check: Plain(check),
     in_yaml: Unwritable("volume"),
     ..rule!("split-volume")
 };
+
+const WHY: &str =
+    "a PVC belongs to one namespace, and the driver creates a new volume for each PVC";
+const HELP: &str = "to share files, name a directory of a shared file system with `existing`; \
+    otherwise, declare one volume for each namespace";
 
 fn check(cx: &Context, report: &mut Report) {
     report.extend(cx.volumes().filter_map(|(id, volume)| check_volume(cx, id, volume)));
@@ -30,8 +37,11 @@ fn check_volume(cx: &Context, id: VolumeId, volume: &Volume) -> Option<Diagnosti
         let mut mounted = workload.mounts.iter().map(|mount| mount.volume);
         mounted.any(|mounted| mounted == id || cx.design.volumes[mounted].filled_from == Some(id))
     });
-    let first = users.next()?;
-    let other = users.find(|other| other.namespace != first.namespace)?;
+    let first = users.next();
+    let other = users.find(|other| first.is_some_and(|first| other.namespace != first.namespace));
+    let Some((first, other)) = first.zip(other) else {
+        return check_listed(volume, first.map(|workload| &workload.namespace));
+    };
 
     let message = format!(
         "workloads `{}` and `{}` mount volume `{}`, but get separate data, because they are in \
@@ -43,10 +53,25 @@ fn check_volume(cx: &Context, id: VolumeId, volume: &Volume) -> Option<Diagnosti
             .at(volume.at.head, "one PVC for each namespace")
             .at(first.mount_span(|mounted| mounted == id), "mounts one PVC")
             .at(other.mount_span(|mounted| mounted == id), "mounts another PVC")
-            .why("a PVC belongs to one namespace, and the driver creates a new volume for each PVC")
-            .help(
-                "give both workloads the same `namespace`, use `lustre` or `s3` storage, or \
-                declare one volume for each namespace",
-            ),
+            .why(WHY)
+            .help(HELP),
     )
+}
+
+/// `mounted_in` is the namespace of the workloads that mount the volume.
+fn check_listed(volume: &Volume, mounted_in: Option<&String>) -> Option<Diagnostic> {
+    let listed = volume.at.set("namespaces")?;
+    let namespaces = set_of(volume.namespaces.iter().chain(mounted_in));
+    if namespaces.len() < 2 {
+        return None;
+    }
+
+    let names = Vec::from_iter(namespaces.iter().map(|name| format!("`{name}`")));
+    let message = format!(
+        "volume `{}` holds different files in each of the namespaces {}",
+        volume.name,
+        some_of(&names)
+    );
+    let diagnostic = RULE.diagnostic(message).since("0.11.0");
+    Some(diagnostic.at(listed, "one PVC for each namespace").why(WHY).help(HELP))
 }

@@ -1,5 +1,6 @@
 """Checks the first page of each bundle. The arguments are test names. See README.md."""
 
+import itertools
 import json
 import random
 import shutil
@@ -11,6 +12,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import edits
+import patches
+import statements
 import tables
 from facts import Facts, Json, pods_of
 from page import Page, codes, links
@@ -19,6 +22,8 @@ from kit.bundle import read_plan
 from kit.runner import EXAMPLES, REPOSITORY, aic
 
 SITES = REPOSITORY / "tests/sites"
+RUNNING_SITES = Path(__file__).resolve().with_name("sites")
+CHECKS = (*tables.ALL, *statements.ALL)
 MOST_WORDS = 800
 LINKING_PAGES = ("README.md", "*/README.md", "install/contents.md", "storage/plan.md")
 STATED = ("workstations", "production", "atlas", "chat", "existing", "amd", "cloud", "inference", "university")
@@ -28,6 +33,10 @@ RENAMED = (
     Path(__file__).with_name("designs"),
 )
 SEEDS = range(5)
+PATCHED = (
+    *(EXAMPLES / name for name in ("training", "university", "volcano", "chat", "disaggregated")),
+    *(SITES / name for name in ("q2-flat-roce", "q4-physics")),
+)
 
 
 def build(project: Path, output: Path) -> list[str]:
@@ -47,7 +56,7 @@ def copy(project: Path, scratch: Path) -> Path:
 
 
 def bundles(scratch: Path) -> Iterator[tuple[str, Path]]:
-    projects = [path for folder in (EXAMPLES, SITES) for path in sorted(folder.glob("*/"))]
+    projects = [path for folder in (EXAMPLES, SITES, RUNNING_SITES) for path in sorted(folder.glob("*/"))]
     for project in projects:
         output = scratch / project.parent.name / project.name
         if (project / "cluster.aic").exists():
@@ -61,9 +70,18 @@ def bundles(scratch: Path) -> Iterator[tuple[str, Path]]:
         yield from ((str(site.parent.relative_to(scratch)), site.parent) for site in sites)
 
 
+def contradictions(name: str, bundle: Path, counts: Counter[str]) -> Iterator[str]:
+    page, facts = Page(bundle), Facts(bundle)
+    for check in CHECKS:
+        for subject, shown, actual in check(page, facts):
+            counts[f"{check.__name__} {'without evidence' if actual is None else 'compared'}"] += 1
+            if actual is not None and shown != actual:
+                yield f"{name}: {subject}: the page has {shown}, but the files have {actual}"
+
+
 def check_tables(scratch: Path, counts: Counter[str]) -> Iterator[str]:
     for name, bundle in bundles(scratch):
-        page, facts = Page(bundle), Facts(bundle)
+        page = Page(bundle)
         counts["bundles"] += 1
         counts["most words"] = max(counts["most words"], page.words)
         if page.words > MOST_WORDS:
@@ -74,13 +92,32 @@ def check_tables(scratch: Path, counts: Counter[str]) -> Iterator[str]:
             counts["links"] += len(found)
             yield from (f"{name}: {file.relative_to(bundle)}: broken link {to}" for to, works in found if not works)
 
-        for check in tables.ALL:
-            for subject, shown, actual in check(page, facts):
-                counts[f"{check.__name__} {'without evidence' if actual is None else 'compared'}"] += 1
-                if actual is not None and shown != actual:
-                    yield f"{name}: {subject}: the page has {shown}, but the files have {actual}"
+        yield from contradictions(name, bundle, counts)
 
-    yield from (f"{it.__name__}: nothing compared" for it in tables.ALL if not counts[f"{it.__name__} compared"])
+    yield from (f"{it.__name__}: nothing compared" for it in CHECKS if not counts[f"{it.__name__} compared"])
+
+
+def check_patches(scratch: Path, counts: Counter[str]) -> Iterator[str]:
+    for project in PATCHED:
+        design = copy(project, scratch)
+        text, facts = design.read_text(), Facts(scratch / "before")
+
+        for (kind, write), seed in itertools.product(patches.KINDS.items(), SEEDS[:2]):
+            if not (patch := write(random.Random(f"{project.name} {kind} {seed}"), facts)):
+                continue
+
+            design.write_text(text + patch.text())
+            if build(design.parent, scratch / "after"):
+                counts["refused by aic"] += 1
+                continue
+
+            counts[kind] += 1
+            name = f"{project.name}, {patch.target}"
+            yield from contradictions(name, scratch / "after", counts)
+            if patch.expected and (file := scratch / "after" / patch.expected[0]).exists():
+                yield from ([] if patch.expected[1] in file.read_text() else [f"{name}: no `{patch.expected[1]}`"])
+
+    yield from (f"{kind}: no patch was accepted" for kind in patches.KINDS if not counts[kind])
 
 
 def effects(bundle: Path) -> dict[str, object]:
@@ -190,7 +227,7 @@ def check_renaming(scratch: Path, counts: Counter[str]) -> Iterator[str]:
         yield "no workload has a pool"
 
 
-TESTS = {"tables": check_tables, "choices": check_choices, "renaming": check_renaming}
+TESTS = {"tables": check_tables, "patches": check_patches, "choices": check_choices, "renaming": check_renaming}
 
 
 def main() -> bool:

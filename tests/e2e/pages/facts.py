@@ -108,10 +108,15 @@ class Facts:
             self.objects += final_objects(path) if path.name != "workloads" else []
 
         self.nodes: dict[str, list[Json]] = defaultdict(list)
+        self.node_taints: dict[str, set[str]] = defaultdict(set)
         for file in root.glob("kubernetes/nodes/*.yaml"):
             for node in load(file.read_text()):
                 if node["kind"] == "Node":
-                    self.nodes[dig(node, "metadata", "labels").get(POOL, file.stem)].append(node["metadata"])
+                    pool = dig(node, "metadata", "labels").get(POOL, file.stem)
+                    self.nodes[pool].append(node["metadata"])
+                    self.node_taints[pool] |= {
+                        "{key}={value}:{effect}".format(**it) for it in dig(node, "spec", "taints")
+                    }
 
     def text(self, *patterns: str) -> str:
         files = [file for pattern in patterns for file in sorted(self.root.glob(pattern))]
@@ -130,7 +135,8 @@ class Facts:
         script = self.text("kubernetes/nodes/taints.sh")
         if POOL not in script and not self.text(f"hosts/{pool}/hosts.csv"):
             return None
-        return {line.strip("'") for line in re.findall(rf"(?m)^taint {POOL}={pool} (\S+)", script)}
+        scripted = {line.strip("'") for line in re.findall(rf"(?m)^taint {POOL}={pool} (\S+)", script)}
+        return scripted | self.node_taints[pool]
 
     def gpu_models(self, pool: str) -> Counter[str] | None:
         hosts = self.csv(f"hosts/{pool}/hosts.csv")

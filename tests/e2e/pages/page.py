@@ -61,8 +61,8 @@ def links(file: Path) -> Iterator[tuple[str, bool]]:
 
 
 class Page:
-    def __init__(self, bundle: Path) -> None:
-        self.text = (bundle / "README.md").read_text()
+    def __init__(self, bundle: Path, name: str = "README.md") -> None:
+        self.text = (bundle / name).read_text()
         self.words = len(TABLE.sub("", self.text).split())
 
         self.tables: dict[str, list[Row]] = {}

@@ -268,7 +268,7 @@ def ceph(row: Row, facts: Facts) -> Claims:
 
 def placement(name: str, row: Row, spec: Json, facts: Facts) -> Claims:
     selected = row.get("Selected by", "")
-    if selected == "its manifests":
+    if selected in ("its manifests", "a patch or a `pod` block"):
         return
 
     pool, by_class = row.get("Pool", ""), facts.scheduling(spec)
@@ -278,7 +278,7 @@ def placement(name: str, row: Row, spec: Json, facts: Facts) -> Claims:
     yield f"workload RuntimeClass: {name}", re.findall(r"RuntimeClass `(.*?)`", selected), classes
 
     taints = facts.taints(pool)
-    if taints is None:
+    if taints is None or row.get("Taint tolerated by") == "not checked":
         return
 
     holders = {"the RuntimeClass": by_class, "a toleration": spec}
@@ -291,7 +291,7 @@ def single_points(page: Page, facts: Facts) -> Claims:
     text = facts.text("network/*.csv", "hosts/*/hosts.csv", "network/racks*.svg")
     known = set(re.findall(r"[\w.-]+", text))
     for row in page.rows("Device"):
-        for device in re.findall(r"(?:\b(?:rack|host|switch)|(?:racks|hosts):) ([\w.-]+-\d+)\b(?!-)", row["Device"]):
+        for device in re.findall(r"\b(?i:rack|host|switch) ([\w.-]+-\d+)\b(?!-)", row["Device"]):
             yield f"failing device: {device}", True, device in known if facts.text("hosts/*/hosts.csv") else None
 
 

@@ -7,8 +7,10 @@ use crate::app::cli::check::counts;
 use crate::generate::Compilation;
 use crate::generate::bundle::Written;
 use crate::generate::lower::{choices_of, pages};
-use crate::language::design::{Design, Fabric, Host, Pool, Queue, QueueId};
-use crate::plan::nodes::PodShape;
+use crate::generate::view::Totals;
+use crate::generate::view::pools::{self, PoolView};
+use crate::generate::view::queues::{self, QueueView};
+use crate::language::design::{Design, Fabric, Pool};
 use crate::plan::topology::{FabricPlan, nics};
 use crate::support::base::Severity;
 use crate::support::base::names::{count_of, grouped};
@@ -16,8 +18,11 @@ use crate::support::base::names::{count_of, grouped};
 /// Summarizes the cluster and the written files after a build.
 pub fn summary(c: &Compilation, dir: &Path, written: Written, files: usize) -> String {
     let d = &c.design;
-    let mut lines = vec![cluster_line(d)];
-    lines.extend(d.pools.iter().map(|pool| pool_line(pool, d)));
+    let mut lines = vec![cluster_line(c)];
+    let views = pools::all(c);
+    for (id, pool) in d.pools.with_ids() {
+        lines.push(pool_line(pool, views.iter().find(|view| view.id == id)));
+    }
     for (id, fabric) in d.fabrics.with_ids() {
         lines.push(fabric_line(fabric, &c.topology.fabrics[id]));
         lines.extend(reserve::of(d, &c.topology, id).map(|reserve| format!("    {reserve}")));
@@ -34,26 +39,17 @@ pub fn summary(c: &Compilation, dir: &Path, written: Written, files: usize) -> S
     lines.join("\n")
 }
 
-fn cluster_line(d: &Design) -> String {
-    let gpus = count_gpus(d.hosts.iter().filter(|host| host.machine.is_none()));
-    let (hosts, gpus) = (count_of(d.hosts.len(), "host"), count_of(gpus, "GPU"));
-    format!("{}: {hosts}, {gpus}", d.cluster.name)
+fn cluster_line(c: &Compilation) -> String {
+    let Totals { hosts, gpus, .. } = Totals::of(c);
+    format!("{}: {}, {}", c.design.cluster.name, count_of(hosts, "host"), count_of(gpus, "GPU"))
 }
 
-fn count_gpus<'a>(hosts: impl IntoIterator<Item = &'a Host>) -> usize {
-    hosts.into_iter().map(|host| host.system.gpus().count()).sum()
-}
-
-fn pool_line(pool: &Pool, d: &Design) -> String {
-    let hosts = count_of(pool.hosts.len(), "host");
-    format!("  pool {:<16} {hosts}{}", pool.name, gpus_in(pool, d).unwrap_or_default())
-}
-
-/// Formats a pool's GPUs, such as `, 256 × h100_sxm`.
-fn gpus_in(pool: &Pool, d: &Design) -> Option<String> {
-    let models: Vec<&str> = d.gpu_models(pool).iter().map(|model| &*model.name).collect();
-    let count = count_gpus(pool.hosts.iter().map(|host| &d.hosts[*host]));
-    (!models.is_empty()).then(|| format!(", {} × {}", grouped(count as i128), models.join(" or ")))
+fn pool_line(pool: &Pool, view: Option<&PoolView>) -> String {
+    let mut line = format!("  pool {:<16} {}", pool.name, count_of(pool.hosts.len(), "host"));
+    for (model, count) in view.iter().flat_map(|view| &view.gpus) {
+        line += &format!(", {} × {model}", grouped(*count as i128));
+    }
+    line
 }
 
 fn fabric_line(fabric: &Fabric, plan: &FabricPlan) -> String {
@@ -69,15 +65,15 @@ fn fabric_line(fabric: &Fabric, plan: &FabricPlan) -> String {
 
 fn count_switches(plan: &FabricPlan) -> String {
     let count: i64 = plan.tiers.iter().map(|(.., count)| count).sum();
-    count_of(count.max(0) as usize, "switch").replace("switchs", "switches")
+    count_of(count.max(0) as usize, "switch")
 }
 
 /// Queues with the same figures share a line.
 fn queue_lines(c: &Compilation) -> Vec<String> {
     let mut groups = Vec::<(String, Vec<String>)>::new();
-    for queue in &c.design.queues {
+    for QueueView { queue, requested, .. } in queues::all(c).1 {
         let Some(gpus) = queue.gpus else { continue };
-        let requested = grouped(requested_gpus(queue, c));
+        let requested = grouped(requested);
         let figures = format!("{requested} of {} requested", count_of(gpus as usize, "GPU"));
 
         match groups.iter_mut().find(|(known, _)| *known == figures) {
@@ -100,21 +96,6 @@ fn queue_lines(c: &Compilation) -> Vec<String> {
 fn assumptions_line(c: &Compilation) -> Option<String> {
     let count = pages::choices::count_assumptions(choices_of(c));
     (count > 0).then(|| format!("  {} to check", count_of(count, "assumption")))
-}
-
-/// Sums the GPU requests of a queue's workloads.
-fn requested_gpus(queue: &Queue, c: &Compilation) -> i128 {
-    let d = &c.design;
-    let is_this_queue = |id: QueueId| d.queues[id].name == queue.name;
-    let workloads = d.workloads.iter().zip(&c.nodes.pods);
-    let queued = workloads.filter(|(workload, _)| workload.queue.is_some_and(is_this_queue));
-    queued.flat_map(|(_, shapes)| shapes).map(gpus_of).sum()
-}
-
-/// Sums the GPU requests of all pods of one shape.
-fn gpus_of(shape: &PodShape) -> i128 {
-    let gpus = shape.requests.iter().filter(|(name, _)| name.ends_with("/gpu"));
-    gpus.map(|(_, amount)| amount).sum::<i128>() * shape.count as i128
 }
 
 fn files_line(dir: &Path, written: Written, files: usize) -> String {

@@ -43,6 +43,8 @@ const SCHEDULING_FIELDS: &[&str] = &[
     "reservedSystemCPUs",
     "evictionHard",
     "hard",
+    "deserved",
+    "capability",
 ];
 
 /// Whether the bundle applies a document to the cluster. The manifest rules check such objects.
@@ -111,13 +113,7 @@ pub(crate) fn patch_document(
             require_images(old, &new)?;
         }
 
-        let is_placed =
-            BundlePath(path).is_in(Folder::Workloads) && !templates::all(old).is_empty();
-        let field = if !is_placed && old["rules"].is_null() {
-            SCHEDULING_FIELDS.iter().find(|field| find_all(old, field) != find_all(&new, field))
-        } else {
-            None
-        };
+        let field = ignored_by_placement(path, old, &new);
         field.map(|field| format!("placement ignores its change to `{field}`")).or(no_schema)
     };
     let is_kept =
@@ -127,6 +123,16 @@ pub(crate) fn patch_document(
     document.fields.extend(changes.into_iter().map(|pointer| (pointer, at)));
     document.value = new;
     Ok(unchecked)
+}
+
+/// A changed field that placement has counted with its declared value. The pods of workloads are
+/// placed again.
+pub(crate) fn ignored_by_placement(path: &str, old: &Value, new: &Value) -> Option<&'static str> {
+    let is_placed = BundlePath(path).is_in(Folder::Workloads) && !templates::all(old).is_empty();
+    if is_placed || !old["rules"].is_null() {
+        return None;
+    }
+    SCHEDULING_FIELDS.iter().copied().find(|field| find_all(old, field) != find_all(new, field))
 }
 
 /// Applies a JSON patch.

@@ -494,12 +494,13 @@ impl Assumptions<'_> {
         let is_foreign = fabric.existing
             || fabric.is_ethernet()
                 && fabric.leaf.as_ref().is_some_and(|leaf| !fabric.configures(leaf));
-        if is_foreign && network.at.set("mtu").is_none() {
-            self.unless_set(
-                &fabric.at,
-                "mtu",
-                format!("The switches carry packets of {} bytes", network.ip_mtu(&design.fabrics)),
-            );
+        // A bridged uplink extends the site's VLANs to planned switches.
+        let is_bridged_out = fabric.uplink.is_some() && fabric.routed_uplink().is_none();
+
+        let mtu = network.ip_mtu(&design.fabrics);
+        if network.at.set("mtu").is_none() && (is_foreign || is_bridged_out && mtu > 1500) {
+            let carriers = if is_foreign { "The switches" } else { "Your switches and router" };
+            self.unless_set(&fabric.at, "mtu", format!("{carriers} carry packets of {mtu} bytes"));
         }
         if network.rail.is_some() || network.is_pairs() {
             return;
@@ -513,8 +514,6 @@ impl Assumptions<'_> {
                 format!("The router of {} is {router}", network.cidr),
             );
         }
-        // A bridged uplink extends the site's VLANs to planned switches.
-        let is_bridged_out = fabric.uplink.is_some() && fabric.routed_uplink().is_none();
         if fabric.existing || is_bridged_out {
             self.of_chosen_addresses(id, network);
         }
@@ -596,10 +595,14 @@ impl Assumptions<'_> {
     /// The bundle cannot label the nodes of an existing cluster's node group.
     fn of_node_group(&mut self, pool: &Pool) {
         let domain = &self.c.design.cluster.label_domain;
+        let imported = &self.c.design.hosts[pool.hosts[0]].present_labels;
+
         let mut labels = Vec::new();
         for (key, value) in &self.c.nodes.labels[pool.hosts[0]] {
             let is_unused = key.contains(domain) && !pool.selector.is_empty();
-            if !is_unused && !pool.selector.contains_key(key) {
+            let is_imported =
+                imported.contains_key(key) || key.starts_with("topology.kubernetes.io/");
+            if !is_unused && !is_imported && !pool.selector.contains_key(key) {
                 labels.push(format!("`{key}={value}`"));
             }
         }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::Artifacts;
 use super::existing;
-use super::secrets::{self, Required};
+use super::secrets::{self, Required, Use};
 use super::{Applied, Due, Need};
 use crate::generate::Compilation;
 use crate::generate::lower::artifacts::references::{self, Reference};
@@ -116,13 +116,23 @@ pub(super) fn missing(
         }
 
         let (namespace, name) = name.split_once('/').unwrap_or(("", &name));
-        named.entry(Name::new(kind, namespace, name)).or_default().is_declared = true;
+        let name = Name::new(kind, namespace, name);
+
+        // A namespace is needed only if an object is in it.
+        if kind != "Namespace" || named.contains_key(&name) {
+            named.entry(name).or_default().is_declared = true;
+        }
     }
     named.retain(|name, _| !provided.contains(name) && !name.is_built_in());
 
     // The design knows the keys of these objects, and some of them are named only in Helm values.
     let mut required = secrets::required(c);
     required.retain(|entry| !provided.contains(&name_of(entry)));
+    if !c.design.patches.is_empty() {
+        let [secrets, maps] = ["Secret", "ConfigMap"].map(|kind| artifacts.referenced_names(kind));
+        let is_named = |name: &String| secrets.contains(name) || maps.contains(name);
+        required.retain(|entry| entry.usage != Use::Pod || is_named(&entry.name));
+    }
     for entry in &required {
         let users = named.remove(&name_of(entry)).unwrap_or_default();
         needs.push(to_create(entry, users.keys));

@@ -1,4 +1,4 @@
-//! The Secrets and ConfigMaps that the bundle refers to, and that only the user can create.
+//! The Secrets and ConfigMaps that the bundle refers to and does not contain.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +21,7 @@ pub(crate) enum Use {
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Required {
-    /// The instruction for the README.
+    /// What needs the object, as a phrase that follows "for".
     purpose: String,
     pub usage: Use,
     /// The arguments of `kubectl create` before the name.
@@ -35,7 +35,7 @@ impl Required {
     /// An object that only the final pods name, so that its keys are not known.
     pub fn of_pods(is_secret: bool, namespace: &str, name: &str) -> Self {
         Self {
-            purpose: format!("Create `{name}` before you apply the workloads"),
+            purpose: "the workloads".into(),
             usage: Use::Pod,
             kind: if is_secret { "secret generic" } else { "configmap" },
             namespace: namespace.into(),
@@ -56,7 +56,12 @@ impl Required {
     }
 
     pub fn sentence(&self) -> String {
-        format!("{}: `{}`", self.purpose, self.command())
+        let Self { name, purpose, .. } = self;
+        format!(
+            "{} `{name}` is required for {purpose}. If it is missing, run `{}`",
+            self.object_kind(),
+            self.command()
+        )
     }
 }
 
@@ -74,7 +79,7 @@ fn of_alerts(design: &Design) -> Option<Required> {
     }
 
     Some(Required {
-        purpose: "Store the URL of the alert receiver".into(),
+        purpose: "the URL of the alert receiver".into(),
         usage: Use::Alertmanager,
         kind: "secret generic",
         namespace: cluster.monitoring().into(),
@@ -101,7 +106,7 @@ fn credentials(route: &Route) -> Option<Required> {
     };
     let Workload { name, namespace, .. } = route.workload;
     Some(Required {
-        purpose: format!("Create the client credentials for `{name}` before you apply its route"),
+        purpose: format!("the client credentials of `{name}`"),
         usage: Use::Login,
         kind: "secret generic",
         namespace: namespace.clone(),
@@ -125,7 +130,7 @@ fn certificate(route: &Route) -> Option<Required> {
         Issuer::Secret { secret } => ("certificate", secret, GATEWAYS),
     };
     Some(Required {
-        purpose: format!("Create the {kind} Secret for gateway `{}`", gateway.name),
+        purpose: format!("the {kind} of gateway `{}`", gateway.name),
         usage: Use::Certificate,
         kind: "secret tls",
         namespace: namespace.into(),
@@ -152,7 +157,7 @@ fn of_workloads(design: &Design) -> Vec<Required> {
     }
     let objects = objects.into_iter();
     Vec::from_iter(objects.map(|((kind, name, namespace), options)| Required {
-        purpose: format!("Create `{name}` before you apply the workloads"),
+        purpose: "the workloads".into(),
         usage: Use::Pod,
         kind,
         namespace: namespace.clone(),
@@ -172,7 +177,7 @@ fn of_storages(design: &Design) -> impl Iterator<Item = Required> {
 
         let (secret, chart) = driver.secret.as_ref().zip(driver.chart)?;
         Some(Required {
-            purpose: format!("Create the Secret of the driver of storage `{}`", storage.name),
+            purpose: format!("the driver of storage `{}`", storage.name),
             usage: Use::Storage(id),
             kind: "secret generic",
             namespace: chart.namespace.into(),

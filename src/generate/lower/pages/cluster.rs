@@ -4,77 +4,76 @@ use std::fmt::Write as _;
 
 use super::table::{Files, Table, section};
 use crate::generate::Compilation;
+use crate::generate::lower::settings::Settings;
 use crate::generate::view::Totals;
 use crate::generate::view::fabrics::{self, FabricView};
 use crate::generate::view::pools::{self, PoolView};
-use crate::generate::view::queues::{self, Allowance, Scope};
-use crate::generate::view::stores::{self, Request, Store, size_text};
 use crate::generate::view::workloads::{self, WorkloadView};
-use crate::language::design::{Component, Origin};
+use crate::language::design::{Component, Origin, PoolId};
 use crate::plan::choices::{Choice, Kind};
 use crate::plan::flows::gateway_addresses;
 use crate::plan::nodes::placement::Proof;
 use crate::plan::nodes::resources::is_gpu;
 use crate::plan::nodes::{PodShape, format_amount};
-use crate::support::base::Rational;
 use crate::support::base::compact::{map_of, set_of};
 use crate::support::base::escape::code;
-use crate::support::base::names::{capitalised, count_of, grouped, list_of, some_of};
+use crate::support::base::names::{count_of, grouped, list_of, some_of};
 
 pub(crate) struct Page<'a> {
     pub c: &'a Compilation,
     pub choices: &'a [Choice],
+    pub settings: &'a Settings,
     pub files: &'a Files,
     /// The text below the table of recoveries, which only a bundle has.
     pub release: &'a str,
 }
 
-fn codes<S: AsRef<str>>(texts: impl IntoIterator<Item = S>) -> Vec<String> {
+pub(super) fn codes<S: AsRef<str>>(texts: impl IntoIterator<Item = S>) -> Vec<String> {
     texts.into_iter().map(|text| code(text.as_ref())).collect()
 }
 
 /// Shortens a long list to its ends.
-fn span(items: &[String]) -> String {
+pub(super) fn span(items: &[String]) -> String {
     match items {
         [first, _, _, .., last] => format!("{first} … {last} ({})", items.len()),
         _ => items.join(", "),
     }
 }
 
-impl Page<'_> {
-    pub fn sentence(&self) -> String {
-        let (design, totals) = (&self.c.design, Totals::of(self.c));
-        let cluster = &design.cluster;
-        let article =
-            if cluster.supplier(Component::Kubernetes).is_owner() { "an existing" } else { "a" };
-        let bound = if design.pools.iter().any(|pool| design.scales(pool)) { "up to " } else { "" };
+pub(crate) fn sentence(c: &Compilation) -> String {
+    let (design, totals) = (&c.design, Totals::of(c));
+    let cluster = &design.cluster;
+    let article =
+        if cluster.supplier(Component::Kubernetes).is_owner() { "an existing" } else { "a" };
+    let bound = if design.pools.iter().any(|pool| design.scales(pool)) { "up to " } else { "" };
 
-        let mut out = format!(
-            "`{}` is {article} Kubernetes {} cluster of {bound}{} and {}",
-            cluster.name,
-            cluster.kubernetes,
-            count_of(totals.hosts, "host"),
-            count_of(totals.gpus, "GPU"),
-        );
-        if totals.racks > 0 {
-            let _ = write!(out, " in {}", count_of(totals.racks, "rack"));
-        }
-        let is_rented = cluster.supplier(Component::Hosts).is_distribution();
-        if !is_rented && totals.load.power.value > 0.into() {
-            let _ = write!(out, ". At full load, it draws {}", totals.load.power_text());
-        }
-        if !cluster.maintenance.is_empty() {
-            let names = codes(cluster.maintenance.iter().map(|host| &design.hosts[*host].name));
-            let _ = write!(
-                out,
-                ". **In maintenance: {}.** The queues, the fit and the single points of \
-                failure count only the other hosts",
-                some_of(&names)
-            );
-        }
-        out + ".\n"
+    let mut out = format!(
+        "`{}` is {article} Kubernetes {} cluster of {bound}{} and {}",
+        cluster.name,
+        cluster.kubernetes,
+        count_of(totals.hosts, "host"),
+        count_of(totals.gpus, "GPU"),
+    );
+    if totals.racks > 0 {
+        let _ = write!(out, " in {}", count_of(totals.racks, "rack"));
     }
+    let is_rented = cluster.supplier(Component::Hosts).is_distribution();
+    if !is_rented && totals.load.power.value > 0.into() {
+        let _ = write!(out, ". At full load, it draws {}", totals.load.power_text());
+    }
+    if !cluster.maintenance.is_empty() {
+        let names = codes(cluster.maintenance.iter().map(|host| &design.hosts[*host].name));
+        let _ = write!(
+            out,
+            ". **In maintenance: {}.** The queues, the fit and the single points of \
+            failure count only the other hosts",
+            some_of(&names)
+        );
+    }
+    out + ".\n"
+}
 
+impl Page<'_> {
     pub fn pools(&self) -> String {
         let mut table = Table::new([
             "Pool",
@@ -91,6 +90,10 @@ impl Page<'_> {
             rdma.extend(
                 pool.rdma.as_ref().map(|settings| format!(", by `{}`", settings.mode.word())),
             );
+            let class = view
+                .runtime_class
+                .as_ref()
+                .filter(|name| !self.settings.is_deleted("RuntimeClass", name));
             let pages = pool.hugepages.iter().map(|it| format!("{} × {}", it.count, it.size));
             let kernel = format!("hosts/{}/kernel-cmdline", pool.name);
             let pages = Vec::from_iter(pages.map(|text| self.files.link(&text, &kernel)));
@@ -100,8 +103,8 @@ impl Page<'_> {
                 vec![
                     grouped(pool.hosts.len() as i128),
                     gpus_text(&view),
-                    codes(view.taints.iter().map(|taint| taint.text())).join(", "),
-                    codes(&view.runtime_class).concat(),
+                    self.taints(view.id),
+                    codes(class).concat(),
                     rdma.trim_start_matches(", ").to_owned(),
                     pages.join(", "),
                 ],
@@ -111,15 +114,23 @@ impl Page<'_> {
         table.text("pool")
     }
 
+    fn taints(&self, pool: PoolId) -> String {
+        let mut texts = Vec::new();
+        for (taint, is_everywhere) in &self.settings.taints[pool] {
+            texts.push(code(taint) + if *is_everywhere { "" } else { " on some hosts" });
+        }
+        texts.join(", ")
+    }
+
     /// Everything below the first screen.
     pub fn details(&self) -> String {
         [
             section("Networks", &self.networks()),
-            section("Queues", &self.queues()),
-            section("Storage", &self.storage()),
+            section("Queues", &super::quotas::table(self)),
+            section("Storage", &super::stores::table(self)),
             section("Workloads", &self.workloads()),
             section("Recovery", &(super::recovery::table(self.c, self.files) + self.release)),
-            section("Single points of failure", &self.single_points()),
+            section("Single points of failure", &super::single_points::text(self.c)),
             section("What aic chose", &super::choices::text(self.choices, self.files)),
         ]
         .concat()
@@ -191,136 +202,6 @@ impl Page<'_> {
         if sentences.is_empty() { String::new() } else { format!("\n{}\n", sentences.join(" ")) }
     }
 
-    fn queues(&self) -> String {
-        let (scopes, queues) = queues::all(self.c);
-        let mut headings =
-            vec!["Queue".to_owned(), "Namespace, if different".into(), "Cohort".into()];
-        headings.extend(scopes.iter().map(|it| format!(">Quota in {}", span(&codes(&it.pools)))));
-        headings.extend(["Other quotas".into(), ">GPUs that workloads request".into()]);
-
-        let mut table = Table::new(headings);
-        let mut promised = vec![Some(0); scopes.len()];
-        // A column of names would keep many equal queues apart.
-        let names_namespaces = queues.len() <= 8;
-        for view in &queues {
-            let queue = view.queue;
-            let namespace = match &queue.namespace {
-                name if *name == queue.name => String::new(),
-                name if names_namespaces => code(name),
-                _ => "see its link".into(),
-            };
-            let mut cells = vec![namespace, codes(&queue.cohort).concat()];
-            for ((allowance, scope), sum) in view.allowances.iter().zip(&scopes).zip(&mut promised)
-            {
-                cells.push(allowance_text(*allowance, scope));
-                match allowance {
-                    Allowance::Closed => {}
-                    Allowance::Unlimited => *sum = None,
-                    Allowance::Quota { nominal, .. } => {
-                        *sum = sum.map(|sum| sum + i128::from(*nominal))
-                    }
-                }
-            }
-
-            let others = queue.resources.iter();
-            let others = others.map(|(name, amount)| {
-                format!("{} {}", format_amount(name, amount.whole()), code(name))
-            });
-            cells.push(Vec::from_iter(others).join(", "));
-            cells.push(if scopes.is_empty() { String::new() } else { grouped(view.requested) });
-
-            let guide = format!("users/{}/README.md", queue.name);
-            let target = if self.files.has(&guide) { &guide } else { QUEUES };
-            table.merge(self.files.link(&queue.name, target), cells);
-        }
-        table.shorten(self.files);
-
-        let mut add_row = |name: &str, amounts: Vec<Option<i128>>| {
-            let mut cells = vec![String::new(); 2];
-            for (amount, scope) in amounts.iter().zip(&scopes) {
-                cells.push(amount.map_or(String::new(), |it| count_of(it as usize, scope.unit)));
-            }
-            if amounts.iter().any(Option::is_some) {
-                table.push(name.into(), [cells, vec![String::new(); 2]].concat());
-            }
-        };
-        let rest = scopes.iter().zip(&promised).map(|(scope, sum)| Some(scope.total - (*sum)?));
-        add_row("**In no quota**", rest.map(|rest| rest.filter(|rest| *rest > 0)).collect());
-        add_row("Total in the pools", scopes.iter().map(|scope| Some(scope.total)).collect());
-
-        let text = table.text("queue");
-        let has_limit = |view: &&queues::QueueView| {
-            view.allowances.iter().any(|it| matches!(it, Allowance::Quota { .. }))
-        };
-        let mut limited = queues.iter().filter(has_limit).peekable();
-        if limited.peek().is_none() || limited.any(|view| view.queue.borrow > 0) {
-            return text;
-        }
-        let queues = self.files.link("queues", QUEUES);
-        format!("{text}\nThe {queues} do not borrow, so none can exceed its quota.\n")
-    }
-
-    fn storage(&self) -> String {
-        let stores = stores::all(self.c);
-        let mut table = Table::new([
-            "Store",
-            &self.files.link("StorageClass", "kubernetes/storage/storageclasses.yaml"),
-            "Request it with",
-            "Redundancy",
-            ">Usable",
-            ">Read",
-            ">Write",
-            &self.files.link("Volumes", "kubernetes/storage/volumes.yaml"),
-        ]);
-        for store in &stores {
-            let mark = if store.is_estimated() { "≈ " } else { "" };
-            let amount = |bytes: Option<Rational>, per: &str| {
-                bytes.map_or(String::new(), |bytes| {
-                    format!("{mark}{}{per}", size_text(bytes)).replace(' ', "\u{a0}")
-                })
-            };
-            let volumes = store.volumes.iter().map(|it| format!("`{}` {}", it.name, it.size));
-            let default = if store.is_default { " (default)" } else { "" };
-
-            let name = self.files.link(&store.name(), "storage/plan.md#storageclasses");
-            table.push(
-                format!("{name} ({})", store.technology()),
-                vec![
-                    codes(&store.class).concat() + default,
-                    request_text(store).into(),
-                    store.redundancy().unwrap_or_default(),
-                    amount(store.usable, ""),
-                    amount(store.read, "/s"),
-                    amount(store.write, "/s"),
-                    span(&Vec::from_iter(volumes)),
-                ],
-            );
-        }
-        table.shorten(self.files);
-
-        let mut out = table.text("store");
-        for shared in stores.chunk_by(|a, b| a.storage.name == b.storage.name) {
-            let (Some(raw), true) = (shared[0].raw, shared[0].is_estimated()) else { continue };
-            let storage = shared[0].storage;
-            let hosts = count_of(storage.hosts().len(), "host");
-            let _ = write!(
-                out,
-                "\n`{}` has {} of raw capacity on {hosts}.",
-                storage.name,
-                size_text(raw)
-            );
-            if shared.len() > 1 {
-                out += " Its stores share that, so their usable sizes do not add up.";
-            }
-            let _ = writeln!(
-                out,
-                " Values with ≈ are {}.",
-                self.files.link("estimates", "storage/plan.md")
-            );
-        }
-        out
-    }
-
     fn workloads(&self) -> String {
         let design = &self.c.design;
         let chosen = self.choices.iter().filter(|choice| choice.kind == Kind::Pool);
@@ -356,7 +237,7 @@ impl Page<'_> {
                 some_of(&pools),
                 reason(&workload.at),
             ];
-            cells.extend(placement_cells(self.c, view));
+            cells.extend(placement_cells(self, view));
             table.merge(self.files.link(&workload.name, file), cells);
         }
         table.shorten(self.files);
@@ -382,8 +263,13 @@ impl Page<'_> {
     fn about_placement(&self, has_workloads: bool) -> String {
         let mut sentences = Vec::new();
         if has_workloads {
+            let is_changed =
+                self.settings.changes_placement || workloads::differ_from_placement(self.c);
             sentences.push(match self.c.nodes_in_service().proof {
-                Proof::Fits => "All workloads fit at once.".to_owned(),
+                _ if is_changed => "**It is not checked whether all workloads fit at once,** \
+                    because a patch or a `pod` block changes what the placement counted."
+                    .to_owned(),
+                Proof::Fits => "All workloads fit at once.".into(),
                 Proof::Unknown => "It is not checked whether all workloads fit at once.".into(),
                 _ => "**The workloads do not all fit at once.** See `aic capacity`.".into(),
             });
@@ -400,7 +286,7 @@ impl Page<'_> {
             );
         }
 
-        let open = pools.iter().filter(|view| view.taints.is_empty());
+        let open = pools.iter().filter(|view| self.settings.taints[view.id].is_empty());
         let open = codes(open.map(|view| &view.pool.name));
         if !self.c.addons.releases.is_empty() && !open.is_empty() && open.len() < pools.len() {
             let operators = self.files.link("Operators", "install/README.md");
@@ -408,48 +294,8 @@ impl Page<'_> {
         }
         sentences.join(" ")
     }
-
-    fn single_points(&self) -> String {
-        let points = self.c.single_points();
-        let mut table = Table::new(["Device", "Effect"]);
-        for point in points {
-            // The subjects of one event share a sentence.
-            let mut events = Vec::<(&str, Vec<String>)>::new();
-            for outage in &point.outages {
-                match events.iter_mut().find(|(event, _)| *event == outage.event) {
-                    Some((_, subjects)) => subjects.push(outage.subject.clone()),
-                    None => events.push((&outage.event, vec![outage.subject.clone()])),
-                }
-            }
-
-            let sentence = |(event, subjects): &(&str, Vec<String>)| match &subjects[..] {
-                [only] => format!("{only} {event}"),
-                _ => format!("each of {} {event}", some_of(subjects)),
-            };
-            let mut sentences = Vec::from_iter(events.iter().take(5).map(sentence));
-            sentences.extend((events.len() > 5).then(|| format!("{} more", events.len() - 5)));
-            let sentences = Vec::from_iter(sentences.iter().map(|it| capitalised(it) + "."));
-            table.push(capitalised(&point.title), vec![sentences.join(" ")]);
-        }
-        table.shorten(self.files);
-
-        let devices: usize = points.iter().map(|point| point.count).sum();
-        let subject = match devices {
-            0 => return NO_SINGLE_POINT.into(),
-            1 => "This device causes".to_owned(),
-            _ => format!("Each of these {} causes", count_of(devices, "device")),
-        };
-        format!(
-            "\n{subject} an outage if it fails. `aic capacity --failures` has the details, and \
-            says what was not checked.\n{}",
-            table.text("group")
-        )
-    }
 }
 
-const NO_SINGLE_POINT: &str = "\nNone was found. `aic capacity --failures` shows what each \
-    failure does, and what was not checked.\n";
-const QUEUES: &str = "kubernetes/scheduling/queues.yaml";
 pub(super) const RUNTIME_CLASSES: &str = "kubernetes/runtime/runtimeclasses.yaml";
 
 fn gpus_text(view: &PoolView) -> String {
@@ -457,7 +303,7 @@ fn gpus_text(view: &PoolView) -> String {
         view.gpus.iter().map(|(model, count)| format!("{} × {model}", grouped(*count as i128)));
     let mut text = list_of(&Vec::from_iter(models), "and");
 
-    let whole = view.gpus.values().sum::<usize>() as i128;
+    let whole = view.count_gpus() as i128;
     let is_plain =
         view.offered.iter().all(|(name, amount)| name.ends_with("/gpu") && *amount == whole);
     if !is_plain {
@@ -466,31 +312,6 @@ fn gpus_text(view: &PoolView) -> String {
         let _ = write!(text, ", as {}", list_of(&Vec::from_iter(offered), "and"));
     }
     text
-}
-
-fn allowance_text(allowance: Allowance, scope: &Scope) -> String {
-    match allowance {
-        Allowance::Closed => String::new(),
-        Allowance::Unlimited => "no limit".into(),
-        Allowance::Quota { nominal: 0, borrow: 0 } => "**0**".into(),
-        Allowance::Quota { nominal, borrow: 0 } => count_of(nominal as usize, scope.unit),
-        Allowance::Quota { nominal, borrow } => {
-            format!(
-                "{}, and may borrow {}",
-                count_of(nominal as usize, scope.unit),
-                grouped(borrow.into())
-            )
-        }
-    }
-}
-
-fn request_text(store: &Store) -> &'static str {
-    match store.request {
-        Request::Claim(_) => "a PVC",
-        Request::BucketClaim => "an ObjectBucketClaim",
-        Request::DeclaredVolume => "a `volume` in the design",
-        Request::Client => "an S3 client",
-    }
 }
 
 /// Equal jobs share one entry.
@@ -534,8 +355,17 @@ fn pods_text(shape: &PodShape, count: usize, most: Option<i64>) -> String {
 }
 
 /// What selects the nodes, and what tolerates their taints.
-fn placement_cells(c: &Compilation, view: &WorkloadView) -> [String; 2] {
+fn placement_cells(page: &Page, view: &WorkloadView) -> [String; 2] {
+    let Page { c, settings, .. } = *page;
     let Some(placement) = &view.placement else { return ["its manifests".into(), String::new()] };
+
+    let has_patched_class = placement
+        .class
+        .as_ref()
+        .is_some_and(|name| settings.is_patched("RuntimeClass", None, Some(name)));
+    if view.has_other_hosts || has_patched_class {
+        return ["a patch or a `pod` block".into(), String::new()];
+    }
 
     let mut selectors = Vec::new();
     if let Some(host) = c.design.hosts_with_data(view.workload).next() {
@@ -547,10 +377,12 @@ fn placement_cells(c: &Compilation, view: &WorkloadView) -> [String; 2] {
         selectors.extend(placement.class.iter().map(|class| format!("RuntimeClass `{class}`")));
     }
 
-    let is_tainted =
-        c.design.pool_of(view.workload).is_some_and(|id| !c.nodes.taints[id].is_empty());
+    let pool = c.design.pool_of(view.workload);
+    let [declared, applied] =
+        pool.map_or([0, 0], |id| [c.nodes.taints[id].len(), settings.taints[id].len()]);
     let tolerator = match placement.taints {
-        _ if !is_tainted => "",
+        _ if applied == 0 => "",
+        _ if applied != declared => "not checked",
         None => "the RuntimeClass",
         Some(_) => "a toleration",
     };

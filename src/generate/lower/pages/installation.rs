@@ -25,7 +25,7 @@ pub(super) fn page(bundle: &Bundle) -> String {
     write_notes(c, &mut out);
 
     if bundle.page_of_restrictions() == PATH {
-        out += &restrictions::section(c, artifacts);
+        out += &restrictions::section(bundle);
     }
     if bundle.page_of_unexecuted_features() == PATH {
         out.extend(unexecuted::section(&c.design, artifacts));

@@ -10,17 +10,24 @@ mod network;
 mod operators;
 mod platforms;
 pub(crate) mod queue;
+mod quotas;
 mod recovery;
 pub(crate) mod restrictions;
 mod review;
+mod single_points;
 mod steps;
 mod storage;
+mod stores;
 pub(crate) mod table;
 mod unexecuted;
+mod warnings;
+
+use std::sync::Arc;
 
 use super::artifacts::HostEffect;
 use super::needs::Need;
 use super::provision::InstallPlan;
+use super::settings::Settings;
 use super::{Artifacts, Content};
 use crate::generate::Compilation;
 use crate::generate::picture::overview;
@@ -36,6 +43,7 @@ pub(super) struct Bundle<'a> {
     pub artifacts: &'a Artifacts,
     pub needs: &'a [Need],
     pub effects: &'a [HostEffect],
+    pub settings: &'a Arc<Settings>,
     pub plan: Option<&'a InstallPlan>,
 }
 
@@ -64,7 +72,7 @@ pub(super) fn all(bundle: &Bundle) -> Vec<(String, Content)> {
         (hosts::PATH, hosts::page(bundle)),
         (installation::PATH, Some(installation::page(bundle))),
         ("install/contents.md", Some(review::page(c, artifacts))),
-        ("storage/plan.md", storage::page(c)),
+        ("storage/plan.md", storage::page(c, bundle.settings)),
         (USERS, users_page(bundle)),
     ];
 
@@ -72,7 +80,7 @@ pub(super) fn all(bundle: &Bundle) -> Vec<(String, Content)> {
     for (path, text) in texts {
         pages.extend(text.map(|text| (path.to_owned(), Content::Text(text))));
     }
-    for (path, text) in queue::pages(c) {
+    for (path, text) in queue::pages(c, bundle.settings) {
         pages.push((path, Content::Text(text)));
     }
     pages.extend(network::page(bundle).map(|page| ("network/README.md".into(), page)));
@@ -98,6 +106,6 @@ fn users_page(bundle: &Bundle) -> Option<String> {
         return None;
     }
 
-    let restrictions = restrictions::section(bundle.c, bundle.artifacts);
+    let restrictions = restrictions::section(bundle);
     Some(format!("# Users of {}\n{restrictions}", bundle.c.design.cluster.name))
 }

@@ -5,9 +5,10 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
+use super::Bundle;
 use crate::generate::Compilation;
-use crate::generate::lower::Artifacts;
 use crate::generate::lower::kubernetes::admission;
+use crate::generate::lower::settings::Settings;
 use crate::k8s::manifests::selectors::selects;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::{Capability, Component, PodSecurity, Scheduler, WorkloadWord};
@@ -41,7 +42,8 @@ fn restricting<'a>(objects: impl Iterator<Item = &'a Value>) -> Restricting<'a> 
 }
 
 /// The section of `users/README.md` or `install/README.md`.
-pub(crate) fn section(c: &Compilation, artifacts: &Artifacts) -> String {
+pub(super) fn section(bundle: &Bundle) -> String {
+    let Bundle { c, artifacts, settings, .. } = *bundle;
     let copied = artifacts.users_objects();
     let documents = artifacts.documents_under("kubernetes/");
     let generated = Vec::from_iter(documents.iter().map(|(_, document)| &document.value));
@@ -55,8 +57,8 @@ pub(crate) fn section(c: &Compilation, artifacts: &Artifacts) -> String {
         let cells = format!(
             "{} | {} | {}",
             level(c, objects, has_policy),
-            traffic(objects, is_foreign),
-            quota(c, name, objects, is_foreign)
+            traffic(settings, name, objects, is_foreign),
+            quota(bundle, name, objects, is_foreign)
         );
 
         match rows.iter_mut().find(|(known, _)| *known == cells) {
@@ -73,7 +75,7 @@ pub(crate) fn section(c: &Compilation, artifacts: &Artifacts) -> String {
     }
     let level = level_elsewhere(c).map_or("not set by the bundle", PodSecurity::as_str);
     let _ = writeln!(out, "| Those that you create | {level} | open | none |");
-    out + &unqueued_work(c, &generated, &objects) + &cluster_defaults(c)
+    out + &unqueued_work(c, &generated, &objects) + &cluster_defaults(bundle, &objects)
 }
 
 /// An admission policy has no effect without its binding.
@@ -132,7 +134,12 @@ fn is_generated(object: &Value) -> bool {
     object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "aic"
 }
 
-fn traffic(objects: &[&Value], is_foreign: bool) -> &'static str {
+fn traffic(
+    settings: &Settings,
+    namespace: &str,
+    objects: &[&Value],
+    is_foreign: bool,
+) -> &'static str {
     let mut policies = objects.to_vec();
     policies.retain(|object| object.string_of("kind").ends_with("NetworkPolicy"));
     if policies.is_empty() {
@@ -142,6 +149,10 @@ fn traffic(objects: &[&Value], is_foreign: bool) -> &'static str {
     let selects_all = |policy: &&Value| policy["spec"]["podSelector"] == json!({});
     if !policies.iter().any(|policy| is_generated(policy)) {
         "the policies of a manifest"
+    } else if has_patched_policy(settings, namespace) {
+        "the policies that a patch has changed"
+    } else if !policies.iter().all(|policy| is_generated(policy)) {
+        "`network/flows.csv`, and the policies of a manifest"
     } else if policies.iter().any(selects_all) {
         "only `network/flows.csv`"
     } else {
@@ -149,11 +160,22 @@ fn traffic(objects: &[&Value], is_foreign: bool) -> &'static str {
     }
 }
 
-fn quota(c: &Compilation, namespace: &str, objects: &[&Value], is_foreign: bool) -> String {
+fn has_patched_policy(settings: &Settings, namespace: &str) -> bool {
+    let kinds = ["NetworkPolicy", "CiliumNetworkPolicy"];
+    kinds.iter().any(|kind| settings.is_patched(kind, Some(namespace), None))
+}
+
+fn quota(bundle: &Bundle, namespace: &str, objects: &[&Value], is_foreign: bool) -> String {
+    let Bundle { c, settings, .. } = *bundle;
+    let is_patched = |object: &Value| {
+        settings.is_patched("ResourceQuota", Some(namespace), object["metadata"]["name"].as_str())
+    };
+
     let mut limits = BTreeSet::new();
     for object in objects {
         match object.string_of("kind") {
             "LocalQueue" => limits.insert("the queue's"),
+            "ResourceQuota" if is_patched(object) => limits.insert("that of a patch"),
             "ResourceQuota" if is_generated(object) => limits.insert("the declared resources"),
             "ResourceQuota" => limits.insert("that of a manifest"),
             _ => continue,
@@ -172,12 +194,38 @@ fn quota(c: &Compilation, namespace: &str, objects: &[&Value], is_foreign: bool)
     Vec::from_iter(limits.into_iter().rev()).join(", and ")
 }
 
-fn cluster_defaults(c: &Compilation) -> String {
+/// The namespaces of exposed ports in which a generated policy selects the pods.
+fn with_protected_ports(bundle: &Bundle, objects: &Restricting) -> Vec<String> {
+    let mut namespaces = BTreeMap::<&str, bool>::new();
+    for route in bundle.c.design.routes() {
+        let (name, namespace) = (&route.workload.name, route.workload.namespace.as_str());
+        let protects = |object: &&Value| {
+            let labels = &object["spec"]["podSelector"]["matchLabels"];
+            object["kind"] == "NetworkPolicy"
+                && is_generated(object)
+                && object["spec"]["policyTypes"].items().any(|kind| kind == "Ingress")
+                && (labels.is_null() || labels.fields().any(|(_, value)| value == name))
+        };
+
+        let is_protected = objects.get(namespace).is_some_and(|all| all.iter().any(protects))
+            && !has_patched_policy(bundle.settings, namespace);
+        *namespaces.entry(namespace).or_insert(true) &= is_protected;
+    }
+
+    namespaces.retain(|_, is_protected| *is_protected);
+    namespaces.keys().map(|name| format!("`{name}`")).collect()
+}
+
+fn cluster_defaults(bundle: &Bundle, objects: &Restricting) -> String {
+    let Bundle { c, settings, .. } = *bundle;
     let design = &c.design;
     let mut lines = Vec::new();
 
-    let pools = design.pools.iter().filter(|pool| pool.taint && pool.gpu.is_some());
-    let tainted = Vec::from_iter(pools.map(|pool| format!("`{}`", pool.name)));
+    let pools = design
+        .pools
+        .with_ids()
+        .filter(|(id, pool)| pool.taint && pool.gpu.is_some() && !settings.taints[*id].is_empty());
+    let tainted = Vec::from_iter(pools.map(|(_, pool)| format!("`{}`", pool.name)));
     if !tainted.is_empty() {
         lines.push(format!(
             "The nodes of {} have a GPU taint, which a DaemonSet must tolerate.",
@@ -188,23 +236,30 @@ fn cluster_defaults(c: &Compilation) -> String {
         lines
             .push("A pod that requests a whole GPU gets that toleration automatically.".to_owned());
     }
+
+    let default = settings.default_class(c);
     if design.installs_cluster() {
-        lines.push(match design.default_class() {
+        lines.push(match &default {
             Some(class) => format!("The default StorageClass is `{class}`."),
-            None => "The design has no default StorageClass, so each PVC must name one.".to_owned(),
+            None => "The bundle has no default StorageClass, so each PVC must name one.".to_owned(),
         });
     }
-    if design.default_storage().is_some() {
+    if default.and_then(|name| settings.classes.get(&name)).is_some_and(|class| class.retains_data)
+    {
         lines
             .push("With `reclaimPolicy: Retain`, a deleted PVC leaves its data behind.".to_owned());
     }
-    if !design.gateways.is_empty() {
-        lines.push(
-            "The addresses and listeners of a gateway serve only the ports of the design. An \
-            exposed port refuses the pods of other namespaces, unless it lists them in \
-            `namespaces`."
-                .to_owned(),
-        );
+
+    if design.gateways.iter().any(|gateway| !gateway.controller.is_sites()) {
+        lines.push("A gateway of the bundle serves only the ports of the design.".to_owned());
+    }
+    let protected = with_protected_ports(bundle, objects);
+    if !protected.is_empty() {
+        lines.push(format!(
+            "An exposed port in {} refuses the pods of other namespaces, unless it lists them in \
+            `namespaces`.",
+            some_of(&protected)
+        ));
     }
 
     let lines = String::from_iter(lines.iter().map(|line| format!("\n- {line}")));

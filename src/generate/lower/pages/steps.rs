@@ -78,8 +78,7 @@ pub(super) fn of_user(bundle: &Bundle) -> Vec<String> {
         Vec::from_iter(set_of(objects.map(|need| format!("{} `{}`", need.kind, need.name))));
     if !objects.is_empty() {
         steps.push(format!(
-            "When its namespace exists, [create each of these](install/README.md#prerequisites): \
-            {}",
+            "Check that these [required objects](install/README.md#prerequisites) exist: {}",
             some_of(&objects)
         ));
     }

@@ -8,7 +8,9 @@ use crate::k8s::manifests::tree::Tree as _;
 use serde_json::Value;
 
 use crate::generate::Compilation;
-use crate::generate::lower::artifacts::patch::{is_applied, names, patch_document, selects};
+use crate::generate::lower::artifacts::patch::{
+    ignored_by_placement, is_applied, names, patch_document, selects,
+};
 use crate::generate::lower::kubernetes::admission;
 use crate::generate::lower::kubernetes::workloads::{PodBlockChange, pod_block_changes};
 use crate::generate::lower::object::Document;
@@ -24,6 +26,8 @@ pub(crate) struct Applied {
     pub diagnostics: Vec<Diagnostic>,
     /// The changed objects of the cluster, in the order of the patches.
     pub changes: Vec<Change>,
+    /// Whether placement has counted a value that a patch changes, apart from the workloads' pods.
+    pub changes_placement: bool,
 }
 
 pub(crate) struct Change {
@@ -37,7 +41,8 @@ pub(crate) struct Change {
 pub fn apply(c: &Compilation, artifacts: &mut Artifacts) -> Applied {
     let mut applied = of_pod_blocks(c);
     for (patch, body) in c.design.patches.iter().zip(&c.addons.patches) {
-        applied.diagnostics.extend(apply_patch(c, patch, body, artifacts, &mut applied.changes));
+        let found = apply_patch(c, patch, body, artifacts, &mut applied);
+        applied.diagnostics.extend(found);
     }
     applied
 }
@@ -63,7 +68,7 @@ fn apply_patch(
     patch: &Patch,
     body: &Value,
     artifacts: &mut Artifacts,
-    changes: &mut Vec<Change>,
+    applied: &mut Applied,
 ) -> Option<Diagnostic> {
     let at = ["merge", "json", "file"].into_iter().find_map(|field| patch.at.set(field))?;
     if switches::is_target(patch) {
@@ -84,11 +89,15 @@ fn apply_patch(
             is_matched = true;
             let before = document.value.clone();
             if is_applied(path, &before) {
-                changes.push(Change { before: document.clone(), patch: at, places: Vec::new() });
+                let change = Change { before: document.clone(), patch: at, places: Vec::new() };
+                applied.changes.push(change);
             }
 
             match patch_document(c, path, document, body, at) {
                 Ok(reason) => {
+                    applied.changes_placement |=
+                        ignored_by_placement(path, &before, &document.value).is_some();
+
                     let found = host_files::refusal(&c.design, path, [&before, &document.value]);
                     refusal = refusal.or(found.map(|diagnostic| diagnostic.at(at, "this patch")));
                     unchecked = unchecked.or(reason);

@@ -9,7 +9,7 @@ use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Object, Pods};
 use crate::language::design::{
     Addition, Component, Controller, Defaults, Design, Existing, Manager, NumaPolicy, NumaScope,
-    PodBlock, Pool, Workload,
+    PodBlock, Pool, Role, Workload,
 };
 use crate::plan::nodes::resources::is_gpu;
 use crate::plan::nodes::{PodShape, Resources, SIDECAR_MEMORY, SIDECAR_MILLICORES};
@@ -32,6 +32,9 @@ pub(crate) enum Author {
     Block,
     Manifest,
 }
+
+/// The name, value and source location of an environment variable.
+pub type Variable<'a> = (&'a str, &'a str, Span);
 
 /// Its amounts are in thousandths.
 #[derive(Clone)]
@@ -76,6 +79,26 @@ impl Container {
             main.limits.remove("cpu");
         }
         main
+    }
+
+    /// The literal variables of a workload's own container, as the `pod` blocks leave them.
+    pub fn variables<'a>(workload: &'a Workload, role: Option<&'a Role>) -> Vec<Variable<'a>> {
+        // The entries of a map have no spans of their own.
+        let at = workload.at.field("env");
+        let mut all =
+            Vec::from_iter(workload.env.iter().map(|(name, value)| (&**name, &**value, at)));
+
+        for block in workload.pod_blocks_for(role) {
+            let container: &'a Value = &block.value[PodBlock::MAIN_CONTAINER];
+            for (index, entry) in container["env"].items().enumerate() {
+                let name = entry.string_of("name");
+                let at = block.span(&format!("/{}/env/{index}/value", PodBlock::MAIN_CONTAINER));
+
+                all.retain(|(other, ..)| *other != name);
+                all.extend(entry["value"].as_str().map(|value| (name, value, at)));
+            }
+        }
+        all
     }
 
     fn limited(mut self, millicores: i128, bytes: i128) -> Self {

@@ -35,7 +35,6 @@ pub(crate) struct SinglePoint {
     pub count: usize,
     /// The names of the first devices.
     pub devices: Vec<String>,
-    pub title: String,
     pub outages: Vec<Effect>,
 }
 
@@ -139,7 +138,6 @@ impl Dependencies<'_> {
             fabric: case.fabric,
             count: case.devices.len(),
             devices: case.devices.iter().take(16).map(|device| devices.name(*device)).collect(),
-            title: self.title(&case),
             outages: case.effects.into_iter().filter(|effect| effect.is_outage).collect(),
         };
         self.single_points().into_iter().map(named).collect()

@@ -2,6 +2,7 @@
 
 use super::html::{self, KEY, MOST_COLUMNS, Page, badge, colour, options, row};
 use super::offer::{Group, Offer, Rate};
+use crate::generate::view::power::{Basis, Power};
 use crate::language::lang::requirements::{Requirement, Verdict};
 use crate::plan::simulate::failures::Failure;
 use crate::support::base::escape::markup;
@@ -20,6 +21,7 @@ pub(super) fn section(page: &Page) -> String {
     if !summary.trim().is_empty() {
         out += &format!("<p class=\"summary\">{}</p>\n", summary.trim());
     }
+    out += &super::demand::paragraph(&Vec::from_iter(page.offers));
     out += &format!("<div class=\"charts\">{}</div>\n", charts(page));
     out.extend(page.offers.chunks(MOST_COLUMNS).map(|offers| table(page, offers)));
     out + KEY + &page.footer("Comparison")
@@ -114,19 +116,19 @@ fn charts(page: &Page) -> String {
 
     out += &chart("<b>Power</b> at full load", page.offers, |offer| {
         let load = &offer.totals.load;
-        let watts = to_f64(load.estimated_power().unwrap_or(load.power.value));
+        let Power { watts, basis } = Power::of(load);
         Some(Bar {
             text: html::power(load),
-            span: [0.0, watts],
+            span: [0.0, to_f64(watts)],
             dot: None,
-            is_exact: !load.power.at_least,
+            is_exact: basis == Basis::Rated,
         })
     });
     if page.prices.is_some() {
         out += &chart(&format!("<b>Hardware cost</b>{}", page.currency()), page.offers, |offer| {
             let cost = offer.cost(None);
             let span = [0.0, to_f64(cost.known)];
-            Some(Bar { text: html::cost(cost), span, dot: None, is_exact: cost.unpriced == 0 })
+            Some(Bar { text: page.cost(cost), span, dot: None, is_exact: cost.unpriced == 0 })
         });
     }
     out

@@ -86,9 +86,9 @@ fn table(page: &Page, offers: &[Offer]) -> String {
         1,
     );
     for group in Group::ALL {
-        out += &row(group.title(), offers, |offer| html::cost(offer.cost(Some(group))));
+        out += &row(group.title(), offers, |offer| page.cost(offer.cost(Some(group))));
     }
-    out += &row("Total", offers, |offer| html::cost(offer.cost(None))).replacen(
+    out += &row("Total", offers, |offer| page.cost(offer.cost(None))).replacen(
         "<tr>",
         "<tr class=\"total\">",
         1,

@@ -4,6 +4,7 @@ use super::money;
 use super::offer::{Cost, Offer, Rate};
 use super::prices::PriceList;
 use crate::app::cli::capacity::growth::Growth;
+use crate::generate::view::power::{Basis, Power};
 use crate::generate::view::stores::{self, size_text};
 use crate::language::lang::requirements::{Requirement, Verdict};
 use crate::plan::simulate::failures::{Dependencies, Failure};
@@ -31,6 +32,8 @@ pub(super) struct Page<'a> {
     pub prices: Option<&'a PriceList>,
     /// About the price list, as plain text.
     pub remarks: Vec<String>,
+    /// The decimals of every amount of money.
+    pub decimals: usize,
 }
 
 impl Page<'_> {
@@ -49,6 +52,11 @@ impl Page<'_> {
     pub fn currency(&self) -> String {
         let named = self.prices.filter(|list| !list.currency.is_empty());
         named.map_or(String::new(), |list| format!(" {}", markup(&list.currency)))
+    }
+
+    pub fn cost(&self, cost: Cost) -> String {
+        let amount = money::text(cost.known, self.decimals);
+        if cost.unpriced > 0 { doubt(&format!("at least {amount}")) } else { amount }
     }
 
     pub fn remarks(&self) -> String {
@@ -158,18 +166,13 @@ pub(super) fn kilowatts(watts: Rational) -> String {
     format!("{}{fraction}&nbsp;kW", grouped(whole.parse().unwrap_or_default()))
 }
 
-/// The estimate, if there is one. A lower bound alone would make an option look frugal.
 pub(super) fn power(load: &Load) -> String {
-    match load.estimated_power() {
-        Some(watts) => estimate(&kilowatts(watts)),
-        None if load.power.at_least => format!("at least {}", kilowatts(load.power.value)),
-        None => kilowatts(load.power.value),
+    let Power { watts, basis } = Power::of(load);
+    match basis {
+        Basis::Rated => kilowatts(watts),
+        Basis::Estimated => estimate(&kilowatts(watts)),
+        Basis::LowerBound => format!("at least {}", kilowatts(watts)),
     }
-}
-
-pub(super) fn cost(cost: Cost) -> String {
-    let amount = money::text(cost.known);
-    if cost.unpriced > 0 { doubt(&format!("at least {amount}")) } else { amount }
 }
 
 pub(super) fn growth(growth: Option<Growth>) -> String {

@@ -5,6 +5,7 @@
 mod comparison;
 mod cost;
 mod currency;
+mod demand;
 mod heading;
 mod html;
 mod money;
@@ -91,7 +92,11 @@ fn page(sites: &[(Target, Compilation)], prices: Option<&PriceList>) -> Result<S
     let remarks = prices.map(|prices| prices.remarks(&offers)).unwrap_or_default();
     remarks.iter().for_each(|remark| eprintln!("warning: {remark}"));
 
-    let page = html::Page { title: markup(&title(sites)), offers: &offers, prices, remarks };
+    let used = offers.iter().flat_map(|offer| &offer.parts).filter_map(|part| part.price);
+    let decimals = used.map(money::decimals).max().unwrap_or(0);
+
+    let title = markup(&title(sites));
+    let page = html::Page { title, offers: &offers, prices, remarks, decimals };
     let mut sections = Vec::new();
     if offers.len() > 1 {
         sections.extend([comparison::section(&page), cost::section(&page)]);

@@ -124,13 +124,18 @@ impl Written {
     }
 }
 
-/// An amount with all its decimals, but never with only one.
-pub(super) fn text(amount: Rational) -> String {
-    let scale = 10_i128.pow(MOST_DECIMALS as u32);
-    let fraction = (amount.fract() * scale).to_integer();
-    let decimals = format!("{fraction:0MOST_DECIMALS$}");
-    match decimals.trim_end_matches('0') {
-        "" => grouped(amount.to_integer()),
-        decimals => format!("{}.{decimals:0<2}", grouped(amount.to_integer())),
+/// The decimals that show an amount exactly, but never only one.
+pub(super) fn decimals(amount: Rational) -> usize {
+    let is_exact = |digits: &usize| (amount * 10_i128.pow(*digits as u32)).is_integer();
+    [0].into_iter().chain(2..MOST_DECIMALS).find(is_exact).unwrap_or(MOST_DECIMALS)
+}
+
+pub(super) fn text(amount: Rational, decimals: usize) -> String {
+    let whole = grouped(amount.to_integer());
+    if decimals == 0 {
+        return whole;
     }
+
+    let fraction = (amount.fract() * 10_i128.pow(decimals as u32)).to_integer();
+    format!("{whole}.{fraction:0decimals$}")
 }

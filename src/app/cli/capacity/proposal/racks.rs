@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use super::html;
 use crate::generate::Compilation;
+use crate::generate::view::power::Power;
 use crate::language::design::RackId;
 use crate::plan::topology::racks::height;
 use crate::support::base::escape::markup;
@@ -74,19 +74,15 @@ pub(super) fn figure(c: &Compilation) -> String {
             lowest.into_iter().for_each(|lowest| draw(class, 3, lowest, units.max(1)));
         }
 
-        let load = &c.topology.loads(&c.design)[*id];
-        let (mark, watts) = match load.estimated_power() {
-            Some(watts) => ("≈ ", watts),
-            None => (if load.power.at_least { "≥ " } else { "" }, load.power.value),
-        };
+        let power = Power::of(&c.topology.loads(&c.design)[*id]).text();
         let mut name = String::from_iter(rack.name.chars().take(11));
         if name != rack.name {
             name.push('…');
         }
-        let (x, name, power) = (left + 28, markup(&name), html::kilowatts(watts));
+        let (x, name) = (left + 28, markup(&name));
         let _ = write!(
             out,
-            "<text x=\"{x}\" y=\"9\">{name}</text><text x=\"{x}\" y=\"123\">{mark}{power}</text>"
+            "<text x=\"{x}\" y=\"9\">{name}</text><text x=\"{x}\" y=\"123\">{power}</text>"
         );
     }
 

@@ -2,14 +2,15 @@
 
 use super::html::{self, EXCLUDED, KEY, Page, badge, colour};
 use super::offer::{Offer, Part, metres};
-use super::{cost, money, racks};
+use super::{cost, demand, money, racks};
 use crate::generate::view::fabrics;
 use crate::language::lang::requirements::Verdict;
 use crate::plan::nodes::placement::Proof;
 use crate::plan::simulate::failures::Failure;
-use crate::support::base::Rational;
 use crate::support::base::escape::markup;
 use crate::support::base::names::{count_of, grouped};
+
+const LAST_ROWS: usize = 5;
 
 pub(super) fn section(page: &Page, offer: &Offer) -> String {
     let is_alone = page.offers.len() == 1;
@@ -26,11 +27,9 @@ pub(super) fn section(page: &Page, offer: &Offer) -> String {
         markup(&offer.hardware())
     );
 
-    out += &format!(
-        "<p class=\"lead\">{}</p>\n<div class=\"tiles\">{}</div>\n",
-        lead(page, offer),
-        tiles(page, offer)
-    );
+    out += &format!("<p class=\"lead\">{}</p>\n", lead(page, offer));
+    out += &demand::paragraph(&[offer]);
+    out += &format!("<div class=\"tiles\">{}</div>\n", tiles(page, offer));
     out += &racks::figure(offer.c);
     out += &format!("<div class=\"columns\">{}{}</div>\n", requirements(offer), facts(offer));
     out += &parts(page, offer);
@@ -90,7 +89,7 @@ fn tiles(page: &Page, offer: &Offer) -> String {
     };
     tiles.push((html::power(&totals.load), format!("at full load{racks}")));
     if page.prices.is_some() {
-        tiles.push((html::cost(offer.cost(None)), format!("{} for the hardware", page.currency())));
+        tiles.push((page.cost(offer.cost(None)), format!("{} for the hardware", page.currency())));
     }
     String::from_iter(
         tiles.iter().map(|(value, text)| format!("<p><strong>{value}</strong>{}</p>", text.trim())),
@@ -150,13 +149,15 @@ fn parts(page: &Page, offer: &Offer) -> String {
     out += "</tr></thead>\n";
 
     let is_alike = |a: &Part, b: &Part| (a.group, &a.name, a.price) == (b.group, &b.name, b.price);
-    let has_cents = offer.parts.iter().any(|part| part.price.is_some_and(|it| !it.is_integer()));
-    let aligned = |amount: Rational| {
-        money::text(amount) + if has_cents && amount.is_integer() { ".00" } else { "" }
-    };
+    let rows = Vec::from_iter(offer.parts.chunk_by(is_alike));
 
     let mut group = None;
-    for alike in offer.parts.chunk_by(is_alike) {
+    for (index, alike) in rows.iter().enumerate() {
+        // A page break must not part the total from the last rows.
+        if index == rows.len().saturating_sub(LAST_ROWS) {
+            out += "<tbody class=\"last\">";
+        }
+
         let (part, count) = (&alike[0], alike.iter().map(|part| part.count).sum::<usize>());
         let (class, title) = match group.replace(part.group) == Some(part.group) {
             true => ("", ""),
@@ -170,7 +171,8 @@ fn parts(page: &Page, offer: &Offer) -> String {
 
         match part.price {
             Some(price) => {
-                let [each, total] = [price, price * count as i128].map(aligned);
+                let [each, total] =
+                    [price, price * count as i128].map(|amount| money::text(amount, page.decimals));
                 out += &format!("<td>{each}</td><td>{total}</td>");
             }
             None if page.prices.is_some() => {
@@ -182,7 +184,7 @@ fn parts(page: &Page, offer: &Offer) -> String {
     }
 
     if page.prices.is_some() {
-        let total = html::cost(offer.cost(None));
+        let total = page.cost(offer.cost(None));
         out += &format!(
             "<tr class=\"total\"><th>Total</th><td></td><td colspan=\"3\">{total}</td></tr>\n"
         );

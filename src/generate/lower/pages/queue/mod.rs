@@ -6,20 +6,22 @@ mod shell;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use super::cluster::codes;
+use super::quotas;
 use crate::generate::Compilation;
 use crate::generate::lower::kubernetes::admission::{defaults, secrets};
 use crate::generate::lower::kubernetes::scheduling::TIME_LIMIT_LABEL;
 use crate::generate::lower::kubernetes::{Input, constraints};
+use crate::generate::lower::settings::Settings;
+use crate::generate::view::queues::{Allowance, QueueView, Scope};
 use crate::language::design::schedulers::Membership;
-use crate::language::design::{
-    Addition, Amount, PoolId, Queue, QueueId, Scheduler, Workload, WorkloadKind,
-};
+use crate::language::design::{Addition, Queue, QueueId, Scheduler, Workload, WorkloadKind};
 use crate::plan::nodes::resources::format_bytes;
 use crate::support::base::compact::set_of;
 use crate::support::base::names::count_of;
 
 /// The path and the text of each guide.
-pub(super) fn pages(c: &Compilation) -> Vec<(String, String)> {
+pub(super) fn pages(c: &Compilation, settings: &Settings) -> Vec<(String, String)> {
     let design = &c.design;
     if !design.adds(Addition::UserAccess) || !design.adds(Addition::UserPages) {
         return Vec::new();
@@ -30,15 +32,26 @@ pub(super) fn pages(c: &Compilation) -> Vec<(String, String)> {
         workloads.entry(workload.queue).or_default().push(workload);
     }
 
+    let (scopes, views) = quotas::stated(c, settings);
     let mut pages = Vec::new();
-    for (id, queue) in design.queues.with_ids() {
+    for view in &views {
+        let (id, queue, gpus) = (view.id, view.queue, quota(c, view, &scopes));
         let of_queue = workloads.get(&Some(id)).map_or(&[][..], Vec::as_slice);
-        pages.push((format!("users/{}/README.md", queue.name), page(c, id, of_queue)));
+        pages.push((
+            format!("users/{}/README.md", queue.name),
+            page(c, settings, id, of_queue, &gpus),
+        ));
     }
     pages
 }
 
-fn page(c: &Compilation, id: QueueId, workloads: &[&Workload]) -> String {
+fn page(
+    c: &Compilation,
+    settings: &Settings,
+    id: QueueId,
+    workloads: &[&Workload],
+    gpus: &str,
+) -> String {
     let queue = &c.design.queues[id];
     let Queue { name, namespace, .. } = queue;
     let login = match c.design.cluster.issuer() {
@@ -56,9 +69,8 @@ fn page(c: &Compilation, id: QueueId, workloads: &[&Workload]) -> String {
     let mut out = format!(
         "# Queue `{name}`\n\nYour jobs run in namespace `{namespace}`.\n\n## Log in\n\n{login}\n\n\
         ```sh\nexport KUBECONFIG=$PWD/{name}.kubeconfig\nkubectl auth whoami\n```\n\n\
-        ## Quota\n\n{}{}",
-        quota(c, id),
-        limits(c, queue)
+        ## Quota\n\n{gpus}{}",
+        limits(c, settings, id)
     );
     let mounts = workloads.iter().flat_map(|workload| &workload.mounts);
     let mounts = set_of(mounts.map(|mount| (mount.volume, &mount.path)));
@@ -170,14 +182,9 @@ fn membership(c: &Compilation, queue: &str) -> String {
 }
 
 /// The rest of the quota, the order of waiting jobs and the time limit.
-fn limits(c: &Compilation, queue: &Queue) -> String {
-    let mut out = String::new();
-    for (name, amount) in &queue.resources {
-        let _ = match amount {
-            Amount::Count(count) => writeln!(out, "- `{name}`: {count}"),
-            Amount::Bytes(bytes) => writeln!(out, "- `{name}`: {bytes}"),
-        };
-    }
+fn limits(c: &Compilation, settings: &Settings, id: QueueId) -> String {
+    let (queue, others) = (&c.design.queues[id], quotas::others(c, settings, id));
+    let mut out = String::from_iter(others.iter().map(|quota| format!("- {quota}\n")));
 
     out += "\nA job waits until its quota is free.";
     if c.design.cluster.scheduler == Scheduler::Kueue {
@@ -228,38 +235,34 @@ fn services(c: &Compilation, queue: &Queue) -> String {
     if out.is_empty() { out } else { format!("\n## Shared services\n\n{out}\n{ask}\n") }
 }
 
-/// The GPUs that the generated quota allows, which can differ between the pools.
-fn quota(c: &Compilation, id: QueueId) -> String {
-    let (queue, quotas) = (&c.design.queues[id], &c.nodes_in_service().admission.quotas);
-    let names = |pools: &[PoolId]| {
-        Vec::from_iter(pools.iter().map(|id| format!("`{}`", c.design.pools[*id].name)))
-            .join(" or ")
-    };
-    if queue.gpus.is_none() {
-        return format!("- All GPUs in pool {}\n", names(&queue.pools));
-    }
-
-    let line = |gpus: i64, place: String, borrow: i64| {
-        let more = if borrow > 0 {
-            format!(", and {borrow} more while others do not need them")
-        } else {
-            String::new()
-        };
-        if gpus == 0 && borrow > 0 {
-            return format!(
-                "- Up to {} of those that pool {place} shares\n",
-                count_of(borrow as usize, "GPU")
-            );
-        }
-        format!("- {} in pool {place}{more}\n", count_of(gpus.max(0) as usize, "GPU"))
-    };
-
+/// The GPUs that the queue can use, which can differ between the pools.
+fn quota(c: &Compilation, view: &QueueView, scopes: &[Scope]) -> String {
     let mut out = String::new();
-    for quota in &quotas.of_queue[id] {
-        out +=
-            &line(quota.share.gpus, names(&quotas.flavors[quota.flavor].pools), quota.share.borrow);
+    for (allowance, scope) in view.allowances.iter().zip(scopes) {
+        let is_used =
+            |name: &&&str| view.queue.pools.iter().any(|id| c.design.pools[*id].name == **name);
+        let place = codes(scope.pools.iter().filter(is_used)).join(" or ");
+        let gpus = |count: i64| count_of(count as usize, scope.unit);
+
+        out += &match *allowance {
+            Allowance::Closed => continue,
+            Allowance::Unlimited => format!("- All GPUs in pool {place}\n"),
+            Allowance::Quota { nominal, borrow: Some(0) } => {
+                format!("- {} in pool {place}\n", gpus(nominal))
+            }
+            Allowance::Quota { nominal: 0, borrow: Some(borrow) } => {
+                format!("- Up to {} of those that pool {place} shares\n", gpus(borrow))
+            }
+            Allowance::Quota { nominal, borrow } => {
+                let more = borrow.map(|borrow| format!("{borrow} ")).unwrap_or_default();
+                format!(
+                    "- {} in pool {place}, and {more}more while others do not need them\n",
+                    gpus(nominal)
+                )
+            }
+        };
     }
-    out
+    if out.is_empty() { "- No GPUs\n".into() } else { out }
 }
 
 fn template(workload: &Workload) -> String {

@@ -1,6 +1,8 @@
 //! Names each StorageClass, and shows how to request it.
 
 use crate::generate::lower::kubernetes::storage::access_mode;
+use crate::generate::lower::settings::Settings;
+use crate::support::base::names::some_of;
 use std::fmt::Write as _;
 
 use crate::generate::Compilation;
@@ -11,7 +13,9 @@ use crate::support::base::escape::code;
 /// More stores repeat the same few examples.
 const MOST_EXAMPLES: usize = 12;
 
-pub(super) fn section(c: &Compilation, out: &mut String) {
+pub(super) fn section(c: &Compilation, settings: &Settings, out: &mut String) {
+    let default = settings.default_class(c);
+
     out.push_str("\n## StorageClasses\n");
     for (index, store) in stores::all(c).iter().enumerate() {
         let _ = write!(out, "\n`{}` ({}) ", store.name(), store.technology());
@@ -20,8 +24,24 @@ pub(super) fn section(c: &Compilation, out: &mut String) {
             continue;
         };
 
-        let default = if store.is_default { ", which is the default" } else { "" };
-        let _ = writeln!(out, "has the StorageClass {}{default}.", code(class));
+        if settings.is_deleted("StorageClass", class) {
+            out.push_str("has no StorageClass, because a patch deletes it.\n");
+            continue;
+        }
+
+        let mark = if default.as_ref() == Some(class) { ", which is the default" } else { "" };
+        let _ = write!(out, "has the StorageClass {}{mark}.", code(class));
+        let limits = settings.storage_limits(c, class);
+        let full = Vec::from_iter(limits.iter().filter(|it| *it.1).map(|(name, _)| code(name)));
+        if !full.is_empty() && store.request != Request::BucketClaim {
+            let _ = write!(
+                out,
+                " In {}, the quota is only for the volumes of the design.",
+                some_of(&full)
+            );
+        }
+
+        out.push('\n');
         if index < MOST_EXAMPLES {
             out.push_str(&example(store, class));
         }

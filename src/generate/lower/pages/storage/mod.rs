@@ -9,6 +9,7 @@ mod supply;
 use std::fmt::Write as _;
 
 use crate::generate::Compilation;
+use crate::generate::lower::settings::Settings;
 use crate::language::design::{Addition, Checkpoint, Design, Volume, Workload};
 use crate::plan::topology::graph::{Limit, Path};
 use crate::plan::topology::storage::erasure::raw_size;
@@ -27,7 +28,7 @@ const INTRODUCTION: &str = "The column Basis says what a value is:\n\n\
     A value is `unknown` if its data is missing. Metadata operations and small files are not \
     checked.\n";
 
-pub(super) fn page(c: &Compilation) -> Option<String> {
+pub(super) fn page(c: &Compilation, settings: &Settings) -> Option<String> {
     let design = &c.design;
     if design.storages.is_empty() {
         return None;
@@ -41,7 +42,7 @@ pub(super) fn page(c: &Compilation) -> Option<String> {
         "# Storage plan for {}\n\nNo value here is measured. {tests}{INTRODUCTION}",
         design.cluster.name
     );
-    classes::section(c, &mut out);
+    classes::section(c, settings, &mut out);
     for (id, storage) in design.storages.with_ids() {
         let _ = write!(out, "\n## {} ({})\n", storage.name, storage.word());
         demand::section(c, id, &mut out);

@@ -1,0 +1,166 @@
+//! What the final objects set, after the patches and with the user's manifests. The pages state
+//! these values instead of the declared ones.
+
+pub(crate) mod quotas;
+mod taints;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use super::Artifacts;
+use super::passes::patches::Applied;
+use crate::generate::Compilation;
+use crate::k8s::manifests::kinds::is_default_class;
+use crate::k8s::manifests::tree::Tree as _;
+use crate::language::design::{Pool, Queue};
+use crate::support::base::Table;
+use quotas::QueueQuotas;
+
+const CLASS_LIMIT: &str = ".storageclass.storage.k8s.io/requests.storage";
+
+pub(crate) struct StorageClass {
+    pub is_default: bool,
+    pub retains_data: bool,
+}
+
+/// The kind, the namespace and the name of an object.
+type Identity = [String; 3];
+
+pub(crate) struct Settings {
+    /// `None` if the bundle has no object that states the queue's quota.
+    pub queues: Table<Queue, Option<QueueQuotas>>,
+    /// Each taint as `key=value:effect`, and whether all nodes of the pool have it.
+    pub taints: Table<Pool, Vec<(String, bool)>>,
+    pub classes: BTreeMap<String, StorageClass>,
+    /// The sizes of the PVCs with a name, in all namespaces.
+    pub claims: BTreeMap<String, BTreeSet<String>>,
+    /// Each class, namespace and ResourceQuota that limits storage. The class is empty for all.
+    storage_limits: Vec<[String; 3]>,
+    /// The objects that a patch has changed, and whether they still exist.
+    patched: BTreeMap<Identity, bool>,
+    /// Whether a patch changes something that the placement of pods has counted.
+    pub changes_placement: bool,
+}
+
+fn identity(object: &Value) -> Identity {
+    let metadata = &object["metadata"];
+    [object.string_of("kind"), metadata.string_of("namespace"), metadata.string_of("name")]
+        .map(str::to_owned)
+}
+
+impl Settings {
+    pub fn of(c: &Compilation, artifacts: &Artifacts, applied: &Applied) -> Self {
+        let (documents, copied) =
+            (artifacts.documents_under("kubernetes/"), artifacts.users_objects());
+        let generated = documents.iter().map(|(_, document)| &document.value);
+        let objects = Vec::from_iter(generated.chain(copied.iter().map(|object| &*object.value)));
+
+        let patched = patched(&objects, applied);
+        let mut settings = Self {
+            queues: quotas::of_queues(c, &objects, &patched),
+            taints: taints::of_pools(c, artifacts),
+            classes: BTreeMap::new(),
+            claims: BTreeMap::new(),
+            storage_limits: Vec::new(),
+            patched,
+            changes_placement: applied.changes_placement,
+        };
+        for object in objects {
+            settings.read_storage(object);
+        }
+        settings
+    }
+
+    fn read_storage(&mut self, object: &Value) {
+        let (metadata, spec) = (&object["metadata"], &object["spec"]);
+        let name = metadata.string_of("name");
+
+        match object.string_of("kind") {
+            "StorageClass" => {
+                let retains_data = object["reclaimPolicy"] == "Retain";
+                let class = StorageClass { is_default: is_default_class(object), retains_data };
+                self.classes.insert(name.into(), class);
+            }
+            "PersistentVolumeClaim" => {
+                let size = spec["resources"]["requests"]["storage"].scalar().to_string();
+                self.claims.entry(name.into()).or_default().insert(size);
+            }
+            "ResourceQuota" => {
+                for (key, _) in spec["hard"].fields() {
+                    let is_total = key == "requests.storage" || key == "persistentvolumeclaims";
+                    let class = if is_total { Some("") } else { key.strip_suffix(CLASS_LIMIT) };
+                    let Some(class) = class else { continue };
+                    self.storage_limits
+                        .push([class, metadata.string_of("namespace"), name].map(str::to_owned));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether a patch has changed or deleted an object of this kind, in a namespace or with a name.
+    pub fn is_patched(&self, kind: &str, namespace: Option<&str>, name: Option<&str>) -> bool {
+        self.patched.keys().any(|[its_kind, its_namespace, its_name]| {
+            its_kind == kind
+                && namespace.is_none_or(|namespace| namespace == its_namespace)
+                && name.is_none_or(|name| name == its_name)
+        })
+    }
+
+    /// Whether a patch has deleted this cluster-wide object.
+    pub fn is_deleted(&self, kind: &str, name: &str) -> bool {
+        self.patched.get(&[kind, "", name].map(str::to_owned)) == Some(&false)
+    }
+
+    /// The default StorageClass. A distribution can provide one that the bundle does not contain.
+    pub fn default_class(&self, c: &Compilation) -> Option<String> {
+        let marked = self.classes.iter().find(|(_, class)| class.is_default);
+        let is_provided = |name: &String| {
+            !self.classes.contains_key(name) && !self.is_deleted("StorageClass", name)
+        };
+        marked
+            .map(|(name, _)| name.clone())
+            .or_else(|| c.design.default_class().filter(is_provided))
+    }
+
+    /// The namespaces in which a quota limits the PVCs of a class, and whether that quota is the
+    /// generated one, which is sized for the declared volumes.
+    pub fn storage_limits(&self, c: &Compilation, class: &str) -> BTreeMap<&str, bool> {
+        let mut namespaces = BTreeMap::new();
+        for [limited, namespace, name] in &self.storage_limits {
+            if !limited.is_empty() && limited != class {
+                continue;
+            }
+
+            let mut written = c.manifests.iter().flat_map(|manifest| manifest.named(name));
+            let is_generated = !self.is_patched("ResourceQuota", Some(namespace), Some(name))
+                && !written
+                    .any(|object| object.kind == "ResourceQuota" && object.home == *namespace);
+            *namespaces.entry(namespace.as_str()).or_default() |= is_generated;
+        }
+        namespaces
+    }
+}
+
+fn patched(objects: &[&Value], applied: &Applied) -> BTreeMap<Identity, bool> {
+    // Of several changes to one object, the first one has the declared version.
+    let mut declared = BTreeMap::new();
+    for change in applied.changes.iter().rev() {
+        declared.insert(identity(&change.before.value), &change.before.value);
+    }
+    if declared.is_empty() {
+        return BTreeMap::new();
+    }
+
+    let mut patched = BTreeMap::from_iter(declared.keys().map(|id| (id.clone(), false)));
+    for object in objects {
+        let id = identity(object);
+        match declared.get(&id) {
+            Some(before) if before == object => patched.remove(&id),
+            Some(_) => patched.insert(id, true),
+            None => None,
+        };
+    }
+    patched
+}
