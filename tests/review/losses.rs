@@ -388,8 +388,8 @@ fn references_and_embedded_claims_are_facts() {
         namespace: a}\nspec: {parentRefs: [{name: g}], rules: [{filters: [{extensionRef: \
         {kind: Login, name: l}}], backendRefs: [{name: s, namespace: b, port: 80}]}]}";
     let grant = "apiVersion: gateway.networking.k8s.io/v1beta1\nkind: ReferenceGrant\nmetadata: \
-        {name: g, namespace: b}\nspec: {from: [{namespace: a, kind: HTTPRoute}], to: \
-        [{kind: Service}]}";
+        {name: g, namespace: b}\nspec: {from: [{namespace: a, kind: HTTPRoute, group: \
+        gateway.networking.k8s.io}], to: [{group: '', kind: Service}]}";
     let server = "apiVersion: example.com/v1\nkind: Server\nmetadata: {name: s, namespace: \
         b}\nspec: {claim: {resources: {requests: {storage: 2Gi}}}}";
     let text = [route, grant, server].join("\n---\n");

@@ -490,7 +490,8 @@ fn backend(world: &World, route: &Object, reference: &Value) -> Backend {
         is_certain: false,
         identity: format!("{state} {kind} {namespace}/{name} {}", reference["port"]),
     };
-    if namespace != route.namespace() && !is_granted(world, route, [kind, namespace, name]) {
+    let target = [text(&reference["group"]), kind, namespace, name];
+    if namespace != route.namespace() && !is_granted(world, route, target) {
         return unknown("without a ReferenceGrant");
     }
     let Some(target) = world.get(kind, namespace, name) else { return unknown("undeclared") };
@@ -515,14 +516,18 @@ fn backend(world: &World, route: &Object, reference: &Value) -> Backend {
 }
 
 /// Whether a route may refer to an object in another namespace.
-fn is_granted(world: &World, route: &Object, [kind, namespace, name]: [&str; 3]) -> bool {
+fn is_granted(world: &World, route: &Object, [group, kind, namespace, name]: [&str; 4]) -> bool {
+    let is_route = |from: &Value| {
+        from["group"] == "gateway.networking.k8s.io"
+            && from["kind"] == route.kind()
+            && from["namespace"] == route.namespace()
+    };
+    let is_target = |to: &Value| {
+        to["group"] == group && to["kind"] == kind && to.get("name").is_none_or(|it| it == name)
+    };
+
     world.all_in("ReferenceGrant", namespace).map(Object::spec).any(|grant| {
-        items(&grant["from"])
-            .iter()
-            .any(|from| from["kind"] == route.kind() && from["namespace"] == route.namespace())
-            && items(&grant["to"]).iter().any(|to| {
-                to["kind"] == kind && to.get("name").is_none_or(|granted| granted == name)
-            })
+        items(&grant["from"]).iter().any(is_route) && items(&grant["to"]).iter().any(is_target)
     })
 }
 
