@@ -18,6 +18,10 @@ shape! {
             over `values_files` and the generated values.";
         filled after: Several<Addon>, "Add-ons that must be ready first. Your charts are always \
             installed after the built-in add-ons.";
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        filled secrets: Texts, "Secrets that your chart needs in its namespace, and does not \
+            create. While one is missing, `install.sh` skips the chart and its dependents, and \
+            fails.";
         optional pool: Of<Pool>, "Pool that runs the pods, except for built-in DaemonSets.";
         filled pool_keys: Texts, "Values that get the pool's `nodeSelector` and `tolerations`, \
             such as `primary` or `server.worker`. For your charts, defaults to the top level.";

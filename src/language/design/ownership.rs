@@ -32,7 +32,8 @@ impl Design {
                 let has_own_driver = self.lock.has(Defaults::SHARES_IGNORE_FS_GROUP)
                     && self.cluster.supplier(Component::StorageDrivers).is_bundle();
                 NewVolume::Foreign {
-                    follows_group: storage.word() == StorageWord::Weka && !has_own_driver,
+                    follows_group: storage.ceph().is_some()
+                        || storage.word() == StorageWord::Weka && !has_own_driver,
                 }
             }
             _ => usual,

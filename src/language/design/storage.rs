@@ -7,6 +7,7 @@ use super::*;
 use crate::language::design::define::*;
 use crate::language::schema::{BYTES, MOST, RATE};
 use crate::support::base::endpoint::Endpoint;
+use crate::support::base::names::dns_label_fault;
 
 shape! {
     Storage = "storage", "A storage backend." {
@@ -423,7 +424,8 @@ shape! {
             the volume.";
         #[serde(skip_serializing_if = "Option::is_none")]
         optional existing: Text, "Directory with existing data to mount, relative to the storage's \
-            export, mount point or bucket. `\".\"` is the whole export. With `host`, an \
+            export, mount point, bucket or Ceph file system. `\".\"` is the whole export. On Ceph, \
+            the bundle creates a directory `volumes/NAME`. With `host`, an \
             absolute path. On `external` storage, the name of an existing PVC in the namespace of \
             each workload.";
         #[serde(skip_serializing_if = "Option::is_none")]
@@ -467,6 +469,22 @@ impl Design {
     pub(crate) fn existing_claim<'a>(&self, volume: &'a Volume) -> Option<&'a str> {
         let is_external = self.storages.get(volume.storage)?.word() == StorageWord::External;
         if is_external && volume.host.is_none() { volume.existing.as_deref() } else { None }
+    }
+}
+
+impl Design {
+    /// The Ceph file system that has a volume.
+    pub(crate) fn ceph_file_system(&self, volume: &Volume) -> Option<&StoragePart> {
+        let part = self.storages[volume.storage].parts().get(volume.part.unwrap_or(0));
+        part.filter(|part| part.kind == PartKind::Filesystem)
+    }
+
+    /// The subvolume group that the bundle creates, because it is the directory of a volume. The
+    /// CSI driver has the group `csi`.
+    pub(crate) fn subvolume_group<'a>(&self, volume: &'a Volume) -> Option<&'a str> {
+        self.ceph_file_system(volume)?;
+        let name = volume.existing_directory()?.strip_prefix("volumes/")?;
+        (name != "csi" && dns_label_fault(name, 63).is_none()).then_some(name)
     }
 }
 

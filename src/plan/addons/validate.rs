@@ -118,7 +118,7 @@ fn is_invalid(text: &Option<String>, is_valid: impl Fn(&str) -> bool) -> bool {
     text.as_deref().is_some_and(|text| !is_valid(text))
 }
 
-fn chart_cases(design: &Design, addon: &Addon, is_own: bool) -> [Case; 8] {
+fn chart_cases(design: &Design, addon: &Addon, is_own: bool) -> [Case; 10] {
     let is_local = addon.chart.as_ref().is_some_and(|chart| chart.starts_with("./"));
     let is_remote = is_own && !is_local;
     let is_reserved = ["argocd", "flux", "olm"].contains(&addon.name.as_str());
@@ -165,6 +165,18 @@ fn chart_cases(design: &Design, addon: &Addon, is_own: bool) -> [Case; 8] {
             "version",
             "has no effect on a local chart",
             "set the version in Chart.yaml",
+        ),
+        (
+            !is_own && !addon.secrets.is_empty(),
+            "secrets",
+            "is not supported",
+            "remove it; only your own charts can wait for Secrets",
+        ),
+        (
+            !addon.secrets.iter().all(|name| Grammar::Subdomain.holds(name)),
+            "secrets",
+            "has an invalid name",
+            "use the names of Secrets in the chart's namespace, such as `\"github-oauth\"`",
         ),
         (
             is_local && addon.repository.is_none() && design.cluster.gitops == Gitops::Argocd,

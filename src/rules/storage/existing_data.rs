@@ -1,7 +1,7 @@
 use crate::language::design::drivers::NewVolume;
 use crate::language::design::{
-    Capability, Design, Pool, Storage, StorageWord, Suggest as _, Volume, VolumeId, Workload,
-    WorkloadWord, split_server,
+    Access, Capability, Design, Pool, Storage, StorageWord, Suggest as _, Volume, VolumeId,
+    Workload, WorkloadWord, split_server,
 };
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::names::Grammar;
@@ -80,9 +80,10 @@ fn check_existing(design: &Design, volume: &Volume, directory: &str) -> Option<D
         && storage.file_server().is_none()
         && storage.mount_point().is_none()
         && storage.word() != StorageWord::S3
+        && design.ceph_file_system(volume).is_none()
     {
         (
-            "its storage is neither a file server nor a bucket",
+            "its storage is neither a file system nor a bucket",
             "declare the server, as in `storage nas : nfs { server = \"HOST:/EXPORT\" }`",
         )
     } else if volume.host.is_some()
@@ -190,17 +191,20 @@ fn check_empty(design: &Design, id: VolumeId, volume: &Volume) -> Option<Diagnos
         return None;
     }
 
-    let help = match design.storages[volume.storage].file_server() {
-        Some(_) => {
-            "set `existing` to the directory that has the data, or declare a job that fills \
-            the volume"
+    let storage = &design.storages[volume.storage];
+    let mut help = match storage.file_server() {
+        Some(_) => "set `existing` to the directory that has the data, or ",
+        None if storage.is_of_one_host() => {
+            "set `host` and `existing` to the directory that has the data, or "
         }
-        None if design.storages[volume.storage].is_of_one_host() => {
-            "set `host` and `existing` to the directory that has the data, or declare a job \
-                that fills the volume"
-        }
-        None => "declare a job that fills the volume",
-    };
+        None => "",
+    }
+    .to_owned();
+    if volume.access == Access::ReadOnlyMany {
+        help += "set `access = read_write_many` and ";
+    }
+    help += "declare a job that fills the volume";
+
     Some(
         RULE.diagnostic(format!(
             "volume `{}` starts empty, and every workload mounts it read-only",

@@ -40,7 +40,9 @@ fn check_volume(cx: &Context, id: VolumeId, volume: &Volume) -> Option<Diagnosti
     let first = users.next();
     let other = users.find(|other| first.is_some_and(|first| other.namespace != first.namespace));
     let Some((first, other)) = first.zip(other) else {
-        return check_listed(volume, first.map(|workload| &workload.namespace));
+        // AIC1215 covers a copy that cannot reach its source.
+        let direct = first.filter(|workload| workload.mounts.iter().any(|it| it.volume == id));
+        return check_listed(volume, direct.map(|workload| &workload.namespace));
     };
 
     let message = format!(

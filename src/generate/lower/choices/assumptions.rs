@@ -550,11 +550,11 @@ impl Assumptions<'_> {
         let has_driver =
             cluster.supplier(Component::GpuOperator).is_owner() || cluster.has_gpu_driver();
         if has_driver && let Some(gpu) = &pool.gpu {
-            self.unless_set(
-                &pool.at,
-                "gpu.driver",
-                format!("The installed GPU driver is {}", gpu.driver),
-            );
+            let mut fact = format!("The installed GPU driver is {}", gpu.driver);
+            if design.gpu_vendor(pool) == GpuVendor::Amd {
+                fact += ", or the kernel's own if it supports the GPUs";
+            }
+            self.unless_set(&pool.at, "gpu.driver", fact);
         }
         if cluster.supplier(Component::Kubernetes).is_bundle() {
             return;

@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use crate::generate::Compilation;
 use crate::generate::lower::recoveries::recoveries;
+use crate::language::design::PoolRole;
 use crate::language::design::{Component, Extra, Origin, ShapeWord, Word as _};
 use crate::plan::choices::{Choice, Kind};
 use crate::plan::topology::Tier;
@@ -154,6 +155,16 @@ impl Defaults<'_> {
         for pool in design.pools.iter().filter(|pool| !pool.hosts.is_empty()) {
             if installs_driver && let Some(gpu) = &pool.gpu {
                 self.string("GPU driver", (&pool.at, "gpu.driver"), &gpu.driver);
+            }
+
+            if design.installs_cluster()
+                && pool.role == PoolRole::Declared
+                && pool.reserved_cores > 0
+            {
+                let cores = pool.reserved_cores;
+                let text = format!("{} of each host", count_of(cores as usize, "core"));
+                let field = (&pool.at, "cpu.reserved_cores");
+                self.add("Reserved for the system", field, text, Some(cores.to_string()));
             }
 
             if let Some(count) = pool.rdma.as_ref().and_then(|rdma| rdma.mode.functions()) {

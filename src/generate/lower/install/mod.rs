@@ -9,6 +9,7 @@ mod olm;
 pub(super) mod order;
 pub(crate) mod replicas;
 pub(super) mod script;
+mod secrets;
 pub(super) mod tsv;
 pub(crate) mod units;
 

@@ -1,12 +1,13 @@
 //! The ordered kubectl and Helm commands that install a bundle, and `install/install.sh`.
 
+use std::collections::BTreeSet;
 use std::fmt::{self, Write as _};
 
 use super::super::acceptance;
 use super::super::provision::OPERATE;
 use super::super::{Artifacts, yaml};
 use super::inventory::{self, FLOW_CONTROL};
-use super::{Order, order};
+use super::{Order, order, secrets};
 use crate::generate::Compilation;
 use crate::generate::lower::artifacts::owner;
 use crate::language::design::Controller;
@@ -76,16 +77,23 @@ pub(super) struct Step {
     pub commands: Vec<Command>,
     /// The shell variable that must be set for the step to run.
     condition: Option<&'static str>,
+    /// The Secrets without which the step is skipped.
+    secrets: BTreeSet<String>,
 }
 
 impl Step {
     fn new(title: impl Into<String>, commands: Vec<Command>) -> Self {
-        Self { title: title.into(), commands, condition: None }
+        Self { title: title.into(), commands, condition: None, secrets: BTreeSet::new() }
     }
 
     fn text(&self) -> String {
         let condition = self.condition.map_or(String::new(), |name| format!(" \"${name}\""));
-        let mut out = format!("\nif step {}{condition}; then\n", shell_word(&self.title));
+        let mut out = format!("\nif step {}{condition}", shell_word(&self.title));
+        if !self.secrets.is_empty() {
+            out += " && has_secrets";
+            out.extend(self.secrets.iter().map(|secret| format!(" {}", shell_word(secret))));
+        }
+        out += "; then\n";
 
         for command in &self.commands {
             let _ = match command {
@@ -120,7 +128,17 @@ pub fn lower(c: &Compilation, artifacts: &mut Artifacts) -> Vec<&'static str> {
 
     let steps = steps(c, &order, artifacts);
     let mut out = include_str!("install.sh").replace("@TOTAL@", &steps.len().to_string());
-    out.extend(steps.iter().map(Step::text));
+    let needs_secrets = secrets::are_declared(c) && !c.design.cluster.gitops.controlled();
+    if needs_secrets {
+        out += "\n";
+        out.extend(include_str!("secrets.sh").split_inclusive('\n').skip(1));
+    }
+    for step in &steps {
+        if needs_secrets && step.condition == Some("wait") {
+            out += "\nstop_if_unfinished\n";
+        }
+        out += &step.text();
+    }
     // Not every script reads these variables.
     out += "\n: \"$gpu_test\" \"$workloads\" \"$wait\"\n";
     if c.design.cluster.gitops.controlled() {
@@ -270,7 +288,7 @@ fn install(c: &Compilation, release: &Release) -> Step {
         let text = helm_commands(release, &mark_option(c));
         commands.push(Command::Upgrade { name: name.clone(), text });
     }
-    Step::new(format!("Install {name}"), commands)
+    Step { secrets: secrets::of_release(c, name), ..Step::new(format!("Install {name}"), commands) }
 }
 
 /// Adds the tests and the workloads.
@@ -302,7 +320,11 @@ fn add_workload_steps(
         if artifacts.files.contains_key(super::replicas::PATH) {
             step.commands.insert(step.commands.len() - 1, shell("retry sh replicas.sh"));
         }
-        steps.push(Step { condition: Some("workloads"), ..step });
+        steps.push(Step {
+            condition: Some("workloads"),
+            secrets: secrets::of_workloads(c),
+            ..step
+        });
     }
 }
 

@@ -177,6 +177,7 @@ impl<'a> Supply<'a> {
             for (name, amount) in container["resources"]["limits"].fields() {
                 if name.contains('/')
                     && !self.advertises(name, pools)
+                    && !self.c.nodes.may_come_from_chart(&self.c.design, name)
                     && let Some(thousandths @ 1..) = quantity(&amount.scalar())
                 {
                     *devices.entry(name.to_owned()).or_default() += thousandths / 1000;

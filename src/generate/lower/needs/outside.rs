@@ -107,6 +107,19 @@ fn of_hosts(c: &Compilation) -> Vec<Need> {
             let advice = format!("The directory `{path}` on host `{host}` ({source})");
             needs.push(Need::manual("Directory", path, source, advice));
         }
+
+        if let Some(path) = design.ceph_file_system(volume).and(volume.existing_directory()) {
+            let source = &*volume.at.source;
+            let state = match design.subvolume_group(volume) {
+                Some(_) => "Rook creates it for root if it is missing",
+                None => "It must exist",
+            };
+            let advice = format!(
+                "Access for the images' users to the directory `/{path}` in Ceph ({source}). \
+                {state}"
+            );
+            needs.push(Need::manual("Directory", &format!("/{path}"), source, advice));
+        }
     }
 
     for pool in design.pools.iter().filter(|pool| !pool.hosts.is_empty()) {

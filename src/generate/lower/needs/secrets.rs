@@ -15,6 +15,8 @@ pub(crate) enum Use {
     Login,
     Pod,
     Alertmanager,
+    /// A user's chart in the same namespace.
+    Chart,
     /// The pods of this storage's driver, and everything that mounts its volumes.
     Storage(StorageId),
 }
@@ -67,8 +69,22 @@ impl Required {
 
 pub(crate) fn required(c: &Compilation) -> Vec<Required> {
     let design = &c.design;
-    let of_addons = of_storages(design).chain(of_alerts(design));
+    let of_addons = of_storages(design).chain(of_alerts(design)).chain(of_charts(design));
     of_routes(design).into_iter().chain(of_workloads(design)).chain(of_addons).collect()
+}
+
+fn of_charts(design: &Design) -> Vec<Required> {
+    let mut all = BTreeMap::new();
+    for chart in design.own_charts() {
+        for name in &chart.secrets {
+            all.entry((chart.namespace(), name)).or_insert_with(|| Required {
+                purpose: format!("add-on `{}`", chart.name),
+                usage: Use::Chart,
+                ..Required::of_pods(true, chart.namespace(), name)
+            });
+        }
+    }
+    all.into_values().collect()
 }
 
 fn of_alerts(design: &Design) -> Option<Required> {

@@ -119,7 +119,7 @@ fn addon_lines(c: &Compilation, required: &[Required]) -> Vec<String> {
     let mut lines = Vec::new();
     for (namespace, releases) in namespaces {
         let needs = names(required, |entry| match entry.usage {
-            Use::Alertmanager => entry.namespace == namespace,
+            Use::Alertmanager | Use::Chart => entry.namespace == namespace,
             Use::Storage(id) => {
                 entry.namespace == namespace
                     || releases.iter().any(|release| release.may_claim(&c.design, id))
@@ -184,7 +184,7 @@ fn object_line(claims: &Claims, object: &Value, required: &[Required]) -> Option
     let text = if required.is_empty() { String::new() } else { object.to_string() };
     let is_gateway = matches!(group, "gateway.networking.k8s.io" | "cert-manager.io");
     let needs = names(required, |entry| match entry.usage {
-        Use::Alertmanager => false,
+        Use::Alertmanager | Use::Chart => false,
         Use::Storage(id) => claims.storages_of(object).contains(&id),
         Use::Certificate => is_gateway,
         Use::Login => is_gateway && entry.namespace == namespace,

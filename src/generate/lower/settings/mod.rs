@@ -99,7 +99,7 @@ impl Settings {
         }
     }
 
-    /// Whether a patch has changed or deleted an object of this kind, in a namespace or with a name.
+    /// Whether a patch changed or deleted an object of this kind, in a namespace or with a name.
     pub fn is_patched(&self, kind: &str, namespace: Option<&str>, name: Option<&str>) -> bool {
         self.patched.keys().any(|[its_kind, its_namespace, its_name]| {
             its_kind == kind

@@ -88,7 +88,9 @@ parts! {
         priority_class_name: &'static str,
         resources: ResourceRequirements,
     }
-    CephFilesystemSubVolumeGroupSpec { filesystem_name: String, name: &'static str }
+    CephFilesystemSubVolumeGroupSpec {
+        filesystem_name: String, name: String, data_pool_name: Option<String>
+    }
     CephObjectStoreSpec {
         metadata_pool: Pool, data_pool: Pool, preserve_pools_on_delete: bool, gateway: Gateway
     }

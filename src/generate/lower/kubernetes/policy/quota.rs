@@ -155,10 +155,16 @@ fn storage_quotas(input: &Input, namespace: &str) -> Vec<(String, Quantity)> {
             requests.entry(name.clone()).or_default();
         }
 
-        let users =
-            workloads_in(design, namespace).filter(|w| w.mounts.iter().any(|m| m.volume == id));
-        for user in users.take(if volume.per_host { usize::MAX } else { 1 }) {
-            let claims = if volume.per_host { user.pods_with_claims() } else { 1 };
+        if !volume.per_host {
+            let has_claim = storage::namespaces(design, id).contains(namespace);
+            *requests.entry(class).or_default() += volume.size.whole() * i128::from(has_claim);
+            continue;
+        }
+
+        for user in
+            workloads_in(design, namespace).filter(|w| w.mounts.iter().any(|m| m.volume == id))
+        {
+            let claims = user.pods_with_claims();
             let class = match &scratch {
                 Some(scratch) if !user.is_served() => scratch,
                 _ => &class,

@@ -22,7 +22,7 @@ use crate::language::design::ceph_daemons::{
 };
 use crate::language::design::disks::Disks;
 use crate::language::design::{
-    Ceph, Defaults, FailureDomain, NetworkId, PartKind, Storage, StoragePart,
+    Ceph, Defaults, FailureDomain, NetworkId, PartKind, Storage, StoragePart, Volume,
 };
 use crate::plan::topology::storage::monitor_domain;
 use crate::support::base::compact::{IntoMap as _, map_of, set_of};
@@ -131,7 +131,7 @@ pub(super) fn lower(input: &Input, storage: &Storage, ceph: &Ceph, artifacts: &m
 }
 
 /// The Kubernetes object name of a storage part.
-fn name_of(part: &StoragePart) -> String {
+pub(super) fn name_of(part: &StoragePart) -> String {
     part.name.replace('_', "-")
 }
 
@@ -361,22 +361,42 @@ impl Cluster<'_> {
         }
     }
 
-    /// A CephFilesystem and the subvolume group in which the CSI driver creates volumes.
+    /// A CephFilesystem, the subvolume group in which the CSI driver creates volumes, and those
+    /// that are the directories of shared volumes.
     fn filesystem(&self, part: &StoragePart) -> Vec<Document> {
-        let name = name_of(part);
+        let (design, name) = (self.input.design(), name_of(part));
         let object = CephFilesystem { spec: self.filesystem_spec(part), ..Default::default() };
-        let group = CephFilesystemSubVolumeGroup {
-            spec: CephFilesystemSubVolumeGroupSpec { filesystem_name: name.clone(), name: "csi" },
-            ..Default::default()
+        let mut documents = vec![self.part_document(part, object).because(
+            "/spec/preserveFilesystemOnDelete",
+            "Keeps the data if this object is deleted.",
+        )];
+
+        let is_inside = |volume: &&Volume| {
+            design.storages[volume.storage].name == self.storage.name
+                && design.ceph_file_system(volume).is_some_and(|other| other.key == part.key)
         };
-        let origin = (&self.storage.at, part.key.as_str());
-        vec![
-            self.part_document(part, object).because(
-                "/spec/preserveFilesystemOnDelete",
-                "Keeps the data if this object is deleted.",
-            ),
-            self.input.maker.namespaced(origin, NAMESPACE, &format!("{name}-csi"), group),
-        ]
+        let shared = design.volumes.iter().filter(is_inside);
+        let shared = set_of(shared.filter_map(|volume| design.subvolume_group(volume)));
+
+        for group in ["csi"].into_iter().chain(shared) {
+            // A StorageClass names the erasure-coded pool, which is not the default one.
+            let has_other_pool = group != "csi" && part.erasure.is_some();
+            let spec = CephFilesystemSubVolumeGroupSpec {
+                filesystem_name: name.clone(),
+                name: group.into(),
+                data_pool_name: has_other_pool.then(|| format!("{name}-data1")),
+            };
+
+            let object = CephFilesystemSubVolumeGroup { spec, ..Default::default() };
+            let origin = (&self.storage.at, part.key.as_str());
+            documents.push(self.input.maker.namespaced(
+                origin,
+                NAMESPACE,
+                &format!("{name}-{group}"),
+                object,
+            ));
+        }
+        documents
     }
 
     fn filesystem_spec(&self, part: &StoragePart) -> CephFilesystemSpec {

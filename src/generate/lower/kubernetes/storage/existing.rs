@@ -5,8 +5,9 @@ use k8s_openapi::api::core::v1::{
     CSIPersistentVolumeSource, NFSVolumeSource, PersistentVolumeSpec, SecretReference,
 };
 
+use super::ceph;
 use crate::generate::lower::kinds::{non_empty, string_map};
-use crate::language::design::{Storage, StorageWord, split_server};
+use crate::language::design::{Storage, StoragePart, StorageWord, split_server};
 
 /// Completes `spec`. `None` for a storage whose volumes are always static.
 pub(super) fn source(
@@ -53,4 +54,31 @@ pub(super) fn source(
         _ => return None,
     }
     Some(PersistentVolumeSpec { csi: Some(csi), ..spec })
+}
+
+/// Source: Rook 1.20.6, Shared-Filesystem-CephFS/filesystem-storage.md, and ceph-csi,
+/// docs/static-pvc.md.
+pub(super) fn in_ceph(
+    part: &StoragePart,
+    directory: &str,
+    name: &str,
+) -> CSIPersistentVolumeSource {
+    let attributes = string_map([
+        ("clusterID", ceph::NAMESPACE),
+        ("fsName", &ceph::name_of(part)),
+        ("rootPath", &format!("/{directory}")),
+        ("staticVolume", "true"),
+    ]);
+    let secret = SecretReference {
+        name: Some("rook-csi-cephfs-node".into()),
+        namespace: Some(ceph::NAMESPACE.into()),
+    };
+
+    CSIPersistentVolumeSource {
+        driver: ceph::provisioner(part.kind).into(),
+        volume_handle: name.into(),
+        volume_attributes: Some(attributes),
+        node_stage_secret_ref: Some(secret),
+        ..Default::default()
+    }
 }

@@ -180,6 +180,12 @@ pub(super) fn volume(
             let source = HostPathVolumeSource { path, type_: Some("Directory".into()) };
             PersistentVolumeSpec { host_path: Some(source), ..spec }
         }
+        (_, Some(directory)) if let Some(part) = input.design().ceph_file_system(volume) => {
+            PersistentVolumeSpec {
+                csi: Some(super::existing::in_ceph(part, directory, &name)),
+                ..spec
+            }
+        }
         (Some(Provisioning::Static { source, mut options }), directory) => {
             let prefix =
                 directory.filter(|path| !path.is_empty() && storage.file_server().is_none());

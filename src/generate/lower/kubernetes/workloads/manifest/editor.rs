@@ -6,7 +6,7 @@
 use serde_json::Value;
 
 use super::insertions::{Insertion, default, merged, separators, with_insertions};
-use crate::generate::lower;
+use crate::generate::lower::yaml::text as yaml_text;
 use crate::k8s::manifests::yaml::{self, Node};
 use crate::k8s::manifests::{Manifest, flatten_list};
 use crate::support::base::FileId;
@@ -82,7 +82,7 @@ impl<'a> Editor<'a> {
             return text;
         }
 
-        let documents = Vec::from_iter(self.intended.iter().map(lower::yaml::text));
+        let documents = Vec::from_iter(self.intended.iter().map(yaml_text));
         format!(
             "# aic wrote these objects again, because its additions do not fit the layout of \
             the original.\n{}",
