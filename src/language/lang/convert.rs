@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use ipnet::IpNet;
 
+use super::entity::ObjectId;
 use super::entity::{Entity, Selection};
 use super::texts::{is_image, is_label, is_version};
 use super::types::intern_type;
@@ -298,6 +299,17 @@ impl Lang<'_> {
         }
     }
 
+    /// `span` is the path that selects the rack.
+    fn hosts_of_rack_help(&self, rack: ObjectId, span: Span) -> String {
+        let node = self.node_of(rack);
+        let Some(host) = node.children.iter().find(|child| child.shape.name == kinds::HOST) else {
+            return "declare a `host` in the rack, and select it as in `RACK.HOST`".into();
+        };
+
+        let path = self.map.borrow().text(span).to_owned();
+        format!("select the hosts in the rack, as in `{path}.{}`", host.name)
+    }
+
     /// Adds an entity to `out`, expanding a NIC to its ports if ports are expected. Reports an
     /// error if the entity has the wrong kind.
     fn coerce_entity(&self, ty: &Type, entity: Entity, span: Span, out: &mut Vec<Entity>) -> bool {
@@ -336,6 +348,11 @@ impl Lang<'_> {
                 return false;
             }
             (Type::Ref(kinds), ..) if kinds.contains(&kind) => out.push(entity),
+            (Type::Port | Type::Ref([kinds::HOST]), kinds::RACK, Entity::Object(rack)) => {
+                let error = fault::wrong_kind(ty, kind, &self.entity_name(entity), span);
+                self.error(error.help(self.hosts_of_rack_help(rack, span)));
+                return false;
+            }
             _ => {
                 self.error(fault::wrong_kind(ty, kind, &self.entity_name(entity), span));
                 return false;

@@ -43,9 +43,15 @@ pub(super) fn explain(
 
     let is_placement = ["nodeSelector", "nodeName", "affinity", "tolerations"].contains(&name);
     if is_placement && node.known_field("pool").is_some() {
-        return Some(
-            diagnostic.help("set `pool`, which selects the nodes and tolerates their taints"),
-        );
+        let mut help = "set `pool`, which selects the nodes and tolerates their taints".to_owned();
+        if name == "affinity" && node.known_field("pod").is_some() {
+            help += ", or `place`, which keeps pods together or apart";
+        }
+        return Some(diagnostic.help(help));
+    }
+    if as_name(name).starts_with("runtime_class") && node.known_field("pod").is_some() {
+        let help = "remove it, because the pods get the RuntimeClass of their `pool` automatically";
+        return Some(diagnostic.help(help));
     }
 
     let is_kubernetes = name.contains(char::is_uppercase) || POD_FIELDS.contains(&name);

@@ -66,9 +66,6 @@ pub fn wrong_kind(ty: &Type, kind: &str, name: &str, span: Span) -> Diagnostic {
     };
     let help = match (ty, kind) {
         (Type::Port, kinds::HOST) => "add a `nic` to the host's system".to_owned(),
-        (Type::Port | Type::Ref([kinds::HOST]), kinds::RACK) => {
-            "select the hosts in the rack, as in `rack.host`".to_owned()
-        }
         _ => format!("use {expected}"),
     };
     Diagnostic::error(

@@ -153,7 +153,25 @@ impl<'a> ErrorSite<'a> {
                 });
             }
         }
+        if let Some((span, name)) = self.product_name() {
+            let help = format!("write `{name}`, because a model's name has only a-z, 0-9 and `_`");
+            return diagnostic.help(help).fix(span, name);
+        }
         diagnostic.help(self.capital_help().unwrap_or_else(|| self.help().into()))
+    }
+
+    /// A model that is written as on its data sheet, such as `DGX-H200`, and its name.
+    fn product_name(&self) -> Option<(Span, String)> {
+        let is_model = self.before().trim_end().ends_with(':') && !self.before().contains('=');
+        let rest = &self.recovery.text[self.start..self.part.to];
+        let written = rest.split(['{', '}', ',', '\n', '/']).next()?.trim_end();
+
+        let name = written.trim_matches('"').to_lowercase().replace(['-', ' '], "_");
+        let is_name = name.starts_with(|c: char| c.is_ascii_lowercase())
+            && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+        let span = self.recovery.span(self.start, self.start + written.len());
+        (is_model && is_name && name != written && self.foreign_syntax_help().is_none())
+            .then_some((span, name))
     }
 
     fn unreadable(&self, keyword: &str) -> Diagnostic {
