@@ -4,38 +4,65 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::levels::Levels;
 use super::manifest_query::has_pods_new_in_0_2;
-use super::{Context, OnManifests::*, Rule, connectivity, find, has, manifests};
+use super::{Context, OnManifests::*, Rule, connectivity, find, find_the_same, has, manifests};
 use crate::k8s::manifests::{Manifest, Object, kinds};
 use crate::language::design::{Design, Origin, Workload};
 use crate::support::base::version::Version;
 use crate::support::base::{Diagnostic, Severity, Span};
 
+/// Says whether the design or the project allows a diagnostic.
+pub(crate) type IsAllowed<'a> = &'a dyn Fn(&Diagnostic) -> bool;
+
+/// The release since which an allowed diagnostic explains only its twin.
+const REVEALED: &str = "0.11.0";
+
 /// Removes diagnostics that another diagnostic already explains. Only a diagnostic that is an error
-/// with these `levels` can hide an error.
-pub fn remove(cx: &Context, levels: Option<&Levels>, diagnostics: &mut Vec<Diagnostic>) {
+/// with these `levels` can hide an error, and an allowed one hides only its twin.
+pub fn remove(
+    cx: &Context,
+    levels: Option<&Levels>,
+    is_allowed: IsAllowed,
+    diagnostics: &mut Vec<Diagnostic>,
+) {
     let fails = |diagnostic: &Diagnostic| {
         let mut rated = vec![with_source(cx, diagnostic.clone())];
         levels.inspect(|levels| levels.apply(&mut rated));
-        // Allowing an error also allows its consequences.
         rated.first().unwrap_or(diagnostic).severity == Severity::Error
     };
+    let is_allowed = |diagnostic: &Diagnostic| is_allowed(&with_source(cx, diagnostic.clone()));
 
-    let mut explained = Causes::default();
+    let (mut explained, mut revealed) = (Causes::default(), Causes::default());
     for cause in diagnostics.iter() {
         let all = consequences(cx, cause);
-        explained.add(all.iter().copied(), !all.is_empty() && fails(cause));
+        if all.is_empty() {
+            continue;
+        }
+
+        let (is_error, is_reported) = (fails(cause), !is_allowed(cause));
+        for (code, at) in all {
+            let is_hidden = is_reported || find_the_same(cause.code, code);
+            if is_hidden { &mut explained } else { &mut revealed }.add([(code, at)], is_error);
+        }
     }
 
-    let codes: FxHashSet<&str> = explained.0.keys().map(|(code, _)| *code).collect();
-    diagnostics.retain(|diagnostic| {
+    let codes: FxHashSet<&str> =
+        explained.0.keys().chain(revealed.0.keys()).map(|it| it.0).collect();
+    diagnostics.retain_mut(|diagnostic| {
         if !codes.contains(diagnostic.code) {
             return true;
         }
 
-        let mut places = declarations(cx, diagnostic).into_iter();
-        !places.any(|at| explained.hide((diagnostic.code, at), || fails(diagnostic)))
+        let places = declarations(cx, diagnostic);
+        let is_among = |causes: &Causes<_>| {
+            places.iter().any(|at| causes.hide((diagnostic.code, *at), || fails(diagnostic)))
+        };
+        let (is_explained, is_revealed) = (is_among(&explained), is_among(&revealed));
+        if is_revealed {
+            diagnostic.since = Some(REVEALED);
+        }
+        !is_explained
     });
-    remove_for_manifests(cx, &fails, diagnostics);
+    remove_for_manifests(cx, &fails, &is_allowed, diagnostics);
 }
 
 /// The subjects that are explained, and whether an error explains them.
@@ -54,13 +81,16 @@ impl<T: Eq + std::hash::Hash> Causes<T> {
 
 /// The rules that a diagnostic explains, each with a declaration that it points into.
 fn consequences(cx: &Context, cause: &Diagnostic) -> Vec<(&'static str, Span)> {
-    let effects = find(cause.code).map_or(&[][..], |rule| rule.explains);
+    let Some(rule) = find(cause.code).filter(|rule| !rule.explains.is_empty()) else {
+        return Vec::new();
+    };
     // A rule's advice and later checks describe other mistakes than its first check.
-    if effects.is_empty() || cause.severity == Severity::Advice || cause.since.is_some() {
+    if cause.severity == Severity::Advice || cause.since.is_some() && !rule.has_one_check {
         return Vec::new();
     }
+
     let declarations = declarations(cx, cause).into_iter();
-    declarations.flat_map(|at| effects.iter().map(move |rule| (rule.code, at))).collect()
+    declarations.flat_map(|at| rule.explains.iter().map(move |effect| (effect.code, at))).collect()
 }
 
 /// The declarations that a diagnostic points into.
@@ -89,13 +119,17 @@ pub(super) fn origins(design: &Design) -> impl Iterator<Item = &Origin> {
 fn remove_for_manifests(
     cx: &Context,
     fails: &dyn Fn(&Diagnostic) -> bool,
+    is_allowed: IsAllowed,
     diagnostics: &mut Vec<Diagnostic>,
 ) {
-    let (mut rejected, mut reported) = (Causes::default(), Causes::default());
+    let (mut rejected, mut tolerated, mut reported) =
+        (Causes::default(), Causes::default(), Causes::default());
     for d in diagnostics.iter().filter(|d| d.severity == Severity::Error && has(d, Rejection)) {
-        rejected.add(source_of(cx, d).map(|(_, object)| object.root.span), fails(d));
+        let causes = if is_allowed(d) { &mut tolerated } else { &mut rejected };
+        causes.add(source_of(cx, d).map(|(_, object)| object.root.span), fails(d));
     }
-    diagnostics.retain(|d| {
+
+    diagnostics.retain_mut(|d| {
         let Some((_, object)) = source_of(cx, d) else { return true };
         if has(d, Rejection) {
             let is_repeated = reported.hide(d.span(), || fails(d));
@@ -103,7 +137,12 @@ fn remove_for_manifests(
             return !is_repeated;
         }
         let may_follow = d.since.is_some() || has(d, FollowsRejection);
-        !(may_follow && rejected.hide(object.root.span, || fails(d)))
+        let [is_explained, is_revealed] = [&rejected, &tolerated]
+            .map(|causes| may_follow && causes.hide(object.root.span, || fails(d)));
+        if is_revealed {
+            d.since = Some(REVEALED);
+        }
+        !is_explained
     });
     *diagnostics = diagnostics.drain(..).map(|diagnostic| with_source(cx, diagnostic)).collect();
 }
@@ -170,7 +209,7 @@ mod tests {
                 levels.set(of_effect, effect.code).unwrap();
                 let mut found =
                     Vec::from([cause, effect].map(|rule| rule.diagnostic("").at(at, "")));
-                remove(&c.context(), Some(&levels), &mut found);
+                remove(&c.context(), Some(&levels), &|_| false, &mut found);
                 found.len()
             };
             assert_eq!(remaining(Level::Warn, Level::Deny), 2, "{} {}", cause.code, effect.code);

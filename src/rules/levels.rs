@@ -129,6 +129,10 @@ impl Levels {
         level != Level::Allow
     }
 
+    pub(crate) fn allows(&self, diagnostic: &Diagnostic) -> bool {
+        self.level_of(diagnostic) == Some(Level::Allow)
+    }
+
     fn level_of(&self, diagnostic: &Diagnostic) -> Option<Level> {
         let fits = |rules: &str| {
             super::selects(rules, diagnostic)

@@ -21,7 +21,7 @@ mod addresses;
 mod checks;
 mod command_variables;
 mod connectivity;
-mod consequences;
+pub(crate) mod consequences;
 mod constraints;
 mod control_plane;
 mod fabrics;
@@ -254,6 +254,8 @@ pub struct Rule {
     opposite: Coverage,
     /// The rules that this mistake also triggers. They are not reported for the same declaration.
     explains: &'static [&'static Rule],
+    /// Whether every diagnostic describes the same mistake, whichever release first reported it.
+    has_one_check: bool,
     on_manifests: &'static [OnManifests],
     /// Whether errors apply even if aic.toml requires an older version. Set this if the cluster
     /// rejects the object, data is lost, or only new language features can trigger the rule.
@@ -324,6 +326,7 @@ impl Rule {
         other_vendors: Coverage::Yes,
         opposite: Coverage::Harmless,
         explains: &[],
+        has_one_check: false,
         on_manifests: &[],
         always_enforced: false,
         reads_only_plan: false,
@@ -482,7 +485,6 @@ pub(crate) fn credentials(context: &Context) -> Vec<String> {
 }
 
 /// Whether two rules find the same mistake, one in a design and the other in its objects.
-#[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only bundles have objects"))]
 pub(crate) fn find_the_same(of_design: &str, of_objects: &str) -> bool {
     let names = |coverage, code| matches!(coverage, Coverage::By(rule) if rule.code == code);
     of_design == of_objects
@@ -515,14 +517,13 @@ fn contents(subject: &str, rules: &[&Rule]) -> String {
 /// Runs all rules, removes follow-on diagnostics and returns the number of rules.
 pub fn run(context: &Context, report: &mut Report) -> usize {
     let count = collect(context, &[], report);
-    consequences::remove(context, None, &mut report.diagnostics);
+    consequences::remove(context, None, &|_| false, &mut report.diagnostics);
     count
 }
 
-/// Like [`run`], without the rules that read no object.
+/// Runs the rules that read objects, and keeps the consequences of each diagnostic.
 pub(crate) fn run_on_objects(context: &Context, report: &mut Report) {
     collect(context, &passed_by_plan(&Report::default()), report);
-    consequences::remove(context, None, &mut report.diagnostics);
 }
 
 /// The codes of the rules that read only the plan, and have no diagnostic in `report`.

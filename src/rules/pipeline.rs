@@ -38,7 +38,8 @@ pub(crate) fn select(
     stage: Stage,
     mut found: Report,
 ) -> Vec<Diagnostic> {
-    consequences::remove(cx, levels, &mut found.diagnostics);
+    let is_silent = |diagnostic: &Diagnostic| is_allowed(allowed, levels, diagnostic);
+    consequences::remove(cx, levels, &is_silent, &mut found.diagnostics);
     found.diagnostics.retain(|diagnostic| {
         let allow = allowed.iter_mut().find(|allow| silences(allow, diagnostic));
         allow.map(|allow| allow.used = true).is_none()
@@ -79,6 +80,16 @@ pub(crate) fn select(
         files.select(stage, placeholders, &mut selected);
     }
     selected
+}
+
+/// Whether an `@allow` or a level keeps a diagnostic from being reported.
+pub(crate) fn is_allowed(
+    allowed: &[Allowed],
+    levels: Option<&Levels>,
+    diagnostic: &Diagnostic,
+) -> bool {
+    allowed.iter().any(|allow| silences(allow, diagnostic))
+        || levels.is_some_and(|levels| levels.allows(diagnostic))
 }
 
 fn silences(allow: &Allowed, diagnostic: &Diagnostic) -> bool {

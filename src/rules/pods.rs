@@ -251,8 +251,14 @@ impl<'a> Pod<'a> {
     pub fn needs(&self, cx: &Context) -> Resources {
         let mut needs = self.shape.needs();
         if self.part().is_some_and(Workload::has_pod_block) {
-            for (name, amount) in self.containers(cx).iter().flat_map(Containers::aligned_together)
-            {
+            let mut final_needs =
+                Vec::from_iter(self.containers(cx).iter().flat_map(Containers::aligned_together));
+            // AIC1603 judges a resource that no node has. It must not silence the other rules.
+            let shapes = &cx.nodes.shapes;
+            final_needs
+                .retain(|(name, _)| shapes.iter().any(|it| it.allocatable.contains_key(name)));
+
+            for (name, amount) in final_needs {
                 let known = needs.entry(name).or_default();
                 *known = amount.max(*known);
             }

@@ -2,7 +2,9 @@
 
 mod applications;
 mod edits;
+mod escape_hatches;
 pub mod field_paths;
+mod first_messages;
 pub mod front_ends;
 pub mod mistakes;
 pub mod models;

@@ -46,6 +46,10 @@ const NETWORK_KINDS: &[&str] = &[
     "MacvlanNetwork",
 ];
 
+/// The kinds that charts commonly create in their namespace.
+const KINDS_OF_CHARTS: [&str; 5] =
+    ["Service", "ServiceAccount", "ConfigMap", "Secret", "PersistentVolumeClaim"];
+
 /// Reports unresolved references and missing settings in user manifests.
 pub fn examine(c: &Compilation, artifacts: &Artifacts) -> Vec<Diagnostic> {
     if c.manifests.is_empty() {
@@ -314,7 +318,32 @@ fn check_reference(
     if may_be_in_cluster(c, manifest, reference) {
         return Some(as_advice(diagnostic, reference));
     }
+    if let Some(chart) = chart_that_may_create(c, known, reference) {
+        let ObjectRef { kind, name, .. } = reference;
+        let message =
+            format!("not checked: only the chart of add-on `{chart}` can create {kind} `{name}`");
+        let help = format!("find the {kind} in the output of `helm template`");
+        return Some(Diagnostic { message, ..as_advice(diagnostic, reference).help(help) });
+    }
     Some(diagnostic)
+}
+
+/// A chart's objects are unknown. A name that is nearly that of a known object is still a typo.
+fn chart_that_may_create<'a>(
+    c: &'a Compilation,
+    known: &KnownObjects,
+    reference: &ObjectRef,
+) -> Option<&'a str> {
+    let is_typo = |name: &&str| strsim::damerau_levenshtein(name, &reference.name) <= 2;
+    if !KINDS_OF_CHARTS.contains(&reference.kind)
+        || candidate_names(known, reference).iter().any(is_typo)
+    {
+        return None;
+    }
+
+    let mut charts = c.design.own_charts();
+    let chart = charts.find(|chart| Some(chart.namespace()) == reference.namespace.as_deref())?;
+    Some(&chart.name)
 }
 
 /// The contents of existing namespaces are unknown, except for their queues.

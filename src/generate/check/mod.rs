@@ -7,6 +7,7 @@ pub(crate) mod suggestions;
 pub use crate::generate::bundle_rules::crds::against_crds;
 
 use crate::generate::Compilation;
+use crate::generate::bundle_rules::final_objects::Input;
 use crate::generate::bundle_rules::{
     admission, final_objects, flavors, guarantees, pod_security, references, rights,
     service_accounts,
@@ -60,7 +61,8 @@ impl Compilation {
     pub(crate) fn check_patches(&mut self, levels: &Levels) {
         if self.design.changes_objects() && !self.has_errors() {
             let (bundle, Applied { diagnostics: mut found, changes, .. }) = patched(self);
-            found.extend(final_objects::examine(self, &bundle, &changes, &[]));
+            let input = Input { bundle: &bundle, changes: &changes, known: &[], levels };
+            found.extend(final_objects::examine(self, input));
 
             let known = self.diagnostics.len();
             self.report(Stage::Command, found, levels);
@@ -94,7 +96,9 @@ impl Compilation {
         diagnostics.extend(guarantees::examine(self, bundle, &changes));
         diagnostics.extend(flavors::examine(self, bundle, &changes));
         diagnostics.extend(rights::examine(self, bundle));
-        diagnostics.extend(final_objects::examine(self, bundle, &changes, &diagnostics));
+        let input = Input { bundle, changes: &changes, known: &diagnostics, levels };
+        let of_objects = final_objects::examine(self, input);
+        diagnostics.extend(of_objects);
         self.report(Stage::Bundle, diagnostics, levels);
     }
 

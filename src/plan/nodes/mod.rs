@@ -2,6 +2,7 @@
 //! workload, and the hosts on which they are admitted and placed.
 
 pub mod admission;
+mod chart_resources;
 pub(crate) mod clouds;
 pub(crate) mod defaults;
 pub(crate) mod described;
@@ -295,6 +296,7 @@ impl Nodes {
         manifests
             .iter()
             .for_each(|manifest| self.pods[manifest.workload] = pods::of_manifest(manifest));
+        self.set_chart_resources_aside(design);
         self.add_queues(design, manifests);
     }
 

@@ -36,6 +36,8 @@ pub struct PodShape {
     pub gang: usize,
     /// The resource requests of one pod.
     pub requests: Resources,
+    /// The requests that only a user's chart can serve. They are not in `requests`.
+    pub(crate) of_charts: Resources,
     /// The millicores requested in addition to the whole CPUs in `requests`.
     pub thousandths: i128,
     /// The per-pod overhead if the pod runs in a virtual machine.
@@ -85,6 +87,7 @@ impl PodShape {
             count,
             gang,
             requests,
+            of_charts: Resources::new(),
             thousandths: 0,
             overhead: Resources::new(),
             candidates: Arc::default(),

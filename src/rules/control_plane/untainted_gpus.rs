@@ -5,7 +5,7 @@ use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
     code: "AIC1309",
-    severity: Severity::Warning,
+    severity: Severity::Advice,
     summary: "GPU pool has no taint",
     since: "0.1.0",
     check: Plain(check),

@@ -65,7 +65,14 @@ fn unknown(pool: &Pool, model: &Gpu, layout: &[String], n: usize) -> Diagnostic 
         return diagnostic
             .help("use `sharing : time_slicing`, because this GPU does not support MIG");
     }
-    with_suggestion(diagnostic, element, nearest(name, known.iter().copied()), &known)
+
+    // A profile of another GPU model means the same share of the compute slices.
+    let slices = |profile: &str| profile.split_once("g.").map(|(slices, _)| slices.to_owned());
+    let alike = known.iter().copied().filter(|profile| slices(profile) == slices(name));
+    let near = nearest(name, alike.clone())
+        .or(alike.min())
+        .or_else(|| nearest(name, known.iter().copied()));
+    with_suggestion(diagnostic, element, near, &known)
 }
 
 /// Lists the supported profiles and suggests the closest match, if any.

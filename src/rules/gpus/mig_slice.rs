@@ -3,6 +3,7 @@ use crate::language::design::{Mig, MigStrategy, Pool, Suggest as _, Workload};
 use crate::plan::nodes::PodShape;
 use crate::plan::nodes::final_pod::requested_gpus;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
+use crate::support::base::compact::set_of;
 use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
@@ -65,7 +66,7 @@ fn profile_not_in_layout(
         "workload `{}` requests MIG profile `{profile}`, but pool `{}` provides only {}",
         workload.name,
         pool.name,
-        layout.join(", ")
+        Vec::from_iter(set_of(layout.iter().map(String::as_str))).join(", ")
     ))
     .at(workload.at.field("gpu.mig"), "requested here")
     .at(pool.at.field("gpu.mig.layout"), "available profiles")

@@ -85,16 +85,16 @@ fn oversized(cx: &Context, id: WorkloadId, workload: &Workload) -> Option<Diagno
 
         let diagnostic = RULE
             .diagnostic(format!(
-                "the pods of workload `{}` leave too little CPU or memory for the \
-                DaemonSets on their nodes",
+                "the pods of workload `{}` leave too little CPU or memory for the add-ons on \
+                their nodes",
                 pod.name
             ))
             .at(workload.at.head, "does not fit beside the add-ons")
             .note(format!(
-                "the DaemonSets leave {}m of CPU and {} of memory per \
-            node",
+                "each node has {}m of CPU and {} of memory beside the pods of {}",
                 room.millicores,
-                format_bytes(room.bytes)
+                format_bytes(room.bytes),
+                room.takers()
             ));
 
         let is_generated = workload.word() != WorkloadWord::Manifest;

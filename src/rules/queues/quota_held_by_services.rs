@@ -21,6 +21,7 @@ pub static RULE: Rule = Rule {
     since: "0.1.0",
     check: Plain(check),
     explains: &[&workloads::insufficient_capacity::RULE],
+    has_one_check: true,
     on_manifests: &[AsPods, SharedCapacity],
     ..rule!("quota-held-by-services")
 };

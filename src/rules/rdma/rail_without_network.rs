@@ -68,11 +68,18 @@ fn with_networks(
         let planes = if port.plane.is_some() { " and each `plane`" } else { "" };
         let rails =
             if rails == 1 { "the rail".to_owned() } else { format!("each of the {rails} rails") };
-        return diagnostic.help(format!(
+        let help = format!(
             "declare one network for {rails}{planes}, as an array with \
-            `fabric = {}, rail = index`",
+            `fabric = {}, rail = index`, and give each a different `cidr`",
             fabric.at.path()
-        ));
+        );
+        if !fabric.existing || !fabric.is_ethernet() {
+            return diagnostic.help(help);
+        }
+
+        let flat = "if all ports share one subnet, give each network that `cidr` and `ipam = \
+            whereabouts`, and add `@allow(cidr-overlap, \"…\")`";
+        return diagnostic.help(help).note(flat);
     }
 
     // The suggestions for several fabrics must not collide.

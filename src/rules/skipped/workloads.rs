@@ -32,6 +32,7 @@ pub(super) fn add(cx: &Context, list: &mut List) {
     add_loads(cx, list);
     add_objects(cx, list);
     add_flavors(cx, list);
+    add_chart_resources(cx, list);
 
     let is_installed = cx.design.cluster.supplier(Component::Scheduler).is_owner();
     if is_installed && cx.design.scheduler().membership().is_some() {
@@ -49,6 +50,17 @@ pub(super) fn add(cx: &Context, list: &mut List) {
     }
     if cx.nodes.proof == Proof::Unknown {
         list.add("AIC1010", "the cluster", "the search for a placement reached its limit");
+    }
+}
+
+fn add_chart_resources(cx: &Context, list: &mut List) {
+    let patched = cx.nodes.patches.iter().map(|patched| &patched.shape);
+    for shape in cx.nodes.pods.iter().flatten().chain(patched) {
+        let names = shape.of_charts.keys().chain(shape.requests.keys());
+        for name in names.filter(|name| cx.nodes.may_come_from_chart(cx.design, name)) {
+            let reason = format!("only a chart can provide `{name}`, so placement ignores it");
+            list.add("AIC1603", &format!("{} `{}`", shape.controller.kind(), shape.name), &reason);
+        }
     }
 }
 

@@ -90,7 +90,8 @@ fn check_request(cx: &Context, request: &Request) -> Option<Diagnostic> {
         Obstacle::FixedSize => return None,
         // AIC1109 reports these at the manifest.
         Obstacle::Quota(short)
-            if request.pods(cx.nodes)[0].template.is_some() && short.resource.ends_with("/gpu") =>
+            if request.pods(cx.nodes)[0].template.is_some()
+                && cx.nodes.admission.quotas.counts_gpus(&short.resource) =>
         {
             return None;
         }

@@ -1,14 +1,21 @@
 //! The largest requests that a pod can have on a node beside the node's DaemonSets.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
 use crate::language::design::{Edit, HostId, Workload};
 use crate::plan::nodes::PodShape;
 use crate::plan::nodes::placement::addons::DAEMON_SET;
 use crate::rules::Context;
+use crate::support::base::compact::Order as _;
+use crate::support::base::names::some_of;
 
 pub(in crate::rules) struct Room {
     pub millicores: i128,
     pub bytes: i128,
     threads_per_core: i128,
+    /// The millicores that each add-on takes.
+    taken: BTreeMap<String, i128>,
 }
 
 impl Room {
@@ -18,15 +25,26 @@ impl Room {
             millicores: node["cpu"] * 1000,
             bytes: node["memory"],
             threads_per_core: cx.host(host).system.threads_per_core().max(1).into(),
+            taken: BTreeMap::new(),
         };
 
         for pod in &cx.nodes.addon_pods {
             if pod.controller == DAEMON_SET && pod.candidates.contains(&host) {
                 room.millicores -= pod.millicores();
                 room.bytes -= memory(pod);
+
+                let addon = pod.name.split('/').next().unwrap_or_default();
+                *room.taken.entry(addon.into()).or_default() += pod.millicores();
             }
         }
         Some(room)
+    }
+
+    /// The add-ons with pods on the node, starting with the one that takes the most CPU.
+    pub fn takers(&self) -> String {
+        let mut addons = Vec::from_iter(&self.taken);
+        addons.order_by_key(|(_, millicores)| Reverse(**millicores));
+        some_of(&Vec::from_iter(addons.iter().map(|(name, _)| format!("`{name}`"))))
     }
 
     pub fn holds(&self, pod: &PodShape) -> bool {
@@ -52,7 +70,7 @@ impl Room {
         let memory = (memory(pod) > self.bytes)
             .then(|| workload.at.edit(&format!("{role}memory"), format!("{gibibytes}GiB")));
         let edit = cpu.into_iter().chain(memory).reduce(Edit::and)?;
-        Some(edit.noting("the most that fits beside the DaemonSets"))
+        Some(edit.noting("the most that fits beside the add-ons"))
     }
 }
 

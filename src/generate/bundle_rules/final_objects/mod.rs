@@ -4,10 +4,10 @@
 //! reported, and withdraws what a patch has corrected.
 
 mod selection;
+mod verdict;
 
 use std::collections::BTreeSet;
-use std::mem::{replace, take};
-use std::sync::Arc;
+use std::mem::take;
 
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
@@ -18,34 +18,35 @@ use crate::k8s::manifests::{Manifest, Object};
 use crate::language::design::GENERATED;
 use crate::plan::nodes::patched;
 use crate::rules::OnManifests::{AfterBlocks, OnlyWritten, Pending, Rejection, SharedCapacity};
+use crate::rules::levels::Levels;
 use crate::rules::{self, has};
 use crate::support::base::compact::set_of;
 use crate::support::base::version::Version;
-use crate::support::base::{Diagnostic, Report, Severity, Span};
+use crate::support::base::{Diagnostic, Severity, Span};
 use selection::{Identity, Selection};
+use verdict::Verdict;
 
-/// `known` are the diagnostics that this stage has found without the generated objects.
-pub(crate) fn examine(
-    c: &mut Compilation,
-    bundle: &Artifacts,
-    changes: &[Change],
-    known: &[Diagnostic],
-) -> Vec<Diagnostic> {
-    let running = Selection::new(c, bundle, changes);
-    let mut found = examine_selection(c, bundle, changes, known, running);
+/// What the rules on the final objects need besides the compilation.
+#[derive(Clone, Copy)]
+pub(crate) struct Input<'a> {
+    pub bundle: &'a Artifacts,
+    pub changes: &'a [Change],
+    /// The diagnostics that this stage has found without the generated objects.
+    pub known: &'a [Diagnostic],
+    pub levels: &'a Levels,
+}
 
-    let templates = Selection::of_templates(c, bundle, changes);
-    found.extend(examine_selection(c, bundle, changes, known, templates));
+pub(crate) fn examine(c: &mut Compilation, input: Input) -> Vec<Diagnostic> {
+    let running = Selection::new(c, input.bundle, input.changes);
+    let mut found = examine_selection(c, input, running);
+
+    let templates = Selection::of_templates(c, input.bundle, input.changes);
+    found.extend(examine_selection(c, input, templates));
     found
 }
 
-fn examine_selection(
-    c: &mut Compilation,
-    bundle: &Artifacts,
-    changes: &[Change],
-    known: &[Diagnostic],
-    selection: Selection,
-) -> Vec<Diagnostic> {
+fn examine_selection(c: &mut Compilation, input: Input, selection: Selection) -> Vec<Diagnostic> {
+    let Input { changes, known, .. } = input;
     if selection.declared.is_empty() {
         return selection.duplicates;
     }
@@ -56,9 +57,9 @@ fn examine_selection(
         c.nodes.patches = patched::shapes(&c.design, &c.nodes, &declared, &applied);
     }
 
-    let mut found = judge(c, bundle, &applied);
     let origins = Origins { manifest: &applied, documents: &selection.applied, changes };
-    let remaining = set_of(found.iter().filter_map(|diagnostic| origins.subject(c, diagnostic)));
+    let mut after = Verdict::of(c, input, &origins);
+    let mut found = take(&mut after.diagnostics);
 
     let reported = set_of(
         c.diagnostics.iter().chain(known).map(|diagnostic| (diagnostic.code, diagnostic.span())),
@@ -70,16 +71,13 @@ fn examine_selection(
 
     let may_correct = !c.design.patches.is_empty() && !c.diagnostics.is_empty();
     if may_correct || !found.is_empty() {
-        let manifests = take(&mut c.manifests);
-        let unpatched = judge(c, bundle, &declared);
-        c.manifests = manifests;
-        drop_repeated(c, &mut found, &unpatched);
-
         let origins = Origins { manifest: &declared, documents: &selection.declared, changes };
-        let before = set_of(unpatched.iter().filter_map(|it| origins.subject(c, it)));
-        for (code, workload) in before.difference(&remaining) {
-            withdraw(c, code, *workload);
-        }
+        let manifests = take(&mut c.manifests);
+        let before = Verdict::of(c, input, &origins);
+        c.manifests = manifests;
+
+        drop_repeated(c, &mut found, &before.diagnostics);
+        after.withdraw_corrected(c, &before);
     }
 
     // A patch can select many objects, which then share one diagnostic.
@@ -113,38 +111,9 @@ fn drop_repeated(c: &Compilation, found: &mut Vec<Diagnostic>, unpatched: &[Diag
     });
 }
 
-/// Removes what a rule has said about the declared pods of a workload.
-fn withdraw(c: &mut Compilation, code: &str, workload: Span) {
-    c.diagnostics.retain(|diagnostic| {
-        let is_inside = diagnostic.span().is_some_and(|at| workload.touches(at.file, at.start));
-        diagnostic.code != code || !is_inside || diagnostic.severity == Severity::Error
-    });
-}
-
 fn is_about_patch(c: &Compilation, diagnostic: &Diagnostic) -> bool {
     let mut places = diagnostic.labels.iter().map(|label| label.span);
     places.any(|at| c.design.patches.iter().any(|patch| patch.at.whole.touches(at.file, at.start)))
-}
-
-/// Runs the rules with the generated objects in place of their workloads.
-fn judge(c: &mut Compilation, bundle: &Artifacts, generated: &Manifest) -> Vec<Diagnostic> {
-    let mut design = (*c.design).clone();
-    let Some(holder) = design.holder.take() else { return Vec::new() };
-    design.workloads.push(holder);
-    c.manifests.push(generated.clone());
-    let nodes = c.nodes.placed_again(&design, &c.manifests);
-
-    let design = replace(&mut c.design, Arc::new(design));
-    let nodes = replace(&mut c.nodes, nodes);
-    let mut report = Report::default();
-    rules::run_on_objects(&c.context(), &mut report);
-    report.extend(super::references::examine(c, bundle));
-    report.extend(super::pod_security::examine(c, bundle));
-    report.extend(against_installed(c, bundle));
-
-    (c.design, c.nodes) = (design, nodes);
-    c.manifests.pop();
-    report.diagnostics
 }
 
 /// Checks the manifests against the classes and the entry points of the bundle.
@@ -197,7 +166,11 @@ impl Origins<'_> {
     }
 
     /// The code of a diagnostic about a generated object, and the workload that declares it.
-    fn subject(&self, c: &Compilation, diagnostic: &Diagnostic) -> Option<(&'static str, Span)> {
+    pub fn subject(
+        &self,
+        c: &Compilation,
+        diagnostic: &Diagnostic,
+    ) -> Option<(&'static str, Span)> {
         let at = self.document(self.manifest.object_at(diagnostic.span()?)?)?.span;
         let mut workloads = c.design.workloads.iter().map(|workload| workload.at.whole);
         Some((diagnostic.code, workloads.find(|whole| whole.touches(at.file, at.start))?))

@@ -60,7 +60,7 @@ impl Container {
         let part = part.part;
 
         let mut main = Self::new(&part.name, Stage::Main, Author::Fields);
-        for (name, amount) in &shape.requests {
+        for (name, amount) in shape.requests.iter().chain(&shape.of_charts) {
             main.requests.insert(name.clone(), amount * 1000);
         }
         let millicores = main.request("cpu") + shape.thousandths - routing;
