@@ -12,9 +12,13 @@ use serde_json::Value;
 fn all_bundle_references_resolve() {
     for example in some(crate::common::EXAMPLES, 8) {
         let bundle = Bundle::build(example);
-        // The pods of the add-ons example come from Helm charts.
-        assert!(!bundle.pods().is_empty() || *example == "addons", "{example}");
-        assert_eq!(bundle.errors(), Vec::<String>::new(), "{example}");
+        let has_only_charts = ["addons", "jupyterhub"].contains(example);
+        assert!(!bundle.pods().is_empty() || has_only_charts, "{example}");
+
+        // Only HAMi's chart provides this resource.
+        let mut errors = bundle.errors();
+        errors.retain(|error| *example != "hami" || !error.ends_with("nvidia.com/gpumem"));
+        assert_eq!(errors, Vec::<String>::new(), "{example}");
     }
 }
 

@@ -35,6 +35,8 @@ pub const EXAMPLES: &[&str] = &[
     "training",
     "cloud",
     "addons",
+    "jupyterhub",
+    "hami",
     "volcano",
     "ray",
     "lustre",

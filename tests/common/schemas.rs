@@ -72,6 +72,7 @@ const UNPUBLISHED: &[&str] = &[
     "audit.k8s.io/",
     "config.kueue.x-k8s.io/",
     "eksctl.io/",
+    "http.keda.sh/",
     "kubeadm.k8s.io/",
     "kustomize.config.k8s.io/",
     "lvm.topolvm.io/",

@@ -6,8 +6,10 @@ import re
 from collections.abc import Callable
 from pathlib import Path
 
+from chart_secrets import test_secrets
 from definitions import test_definitions
 from installation import test_bundle
+from user_pods import test_hami, test_jupyterhub
 
 from kit.bundle import contents, examples
 from kit.runner import EXAMPLES, REPOSITORY, aic, main, replace_program
@@ -48,8 +50,9 @@ def with_helm3(test: Callable[[], None]) -> None:
     test()
 
 
-TESTS: dict[str, Callable[[], None]] = {"pins": test_pins, "definitions": test_definitions}
+TESTS: dict[str, Callable[[], None]] = {"pins": test_pins, "definitions": test_definitions, "secrets": test_secrets}
 TESTS |= {name: functools.partial(test_design, design) for name, design in DESIGNS.items()}
+TESTS |= {"example-hami": test_hami, "example-jupyterhub": test_jupyterhub}
 TESTS |= {f"helm3-{name}": functools.partial(with_helm3, TESTS[name]) for name in ("definitions", "example-amd")}
 
 main(TESTS)
