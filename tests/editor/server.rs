@@ -500,7 +500,7 @@ fn hover_shows_computed_totals() {
     };
     assert!(hover("queue research   { pool = train").contains("32 hosts, 256 GPUs"));
     assert!(hover("\npool train").contains("32 hosts, 256 GPUs"), "hover on the declaration");
-    assert!(hover("hosts     = trai").contains("40.8 kW of 44kW"));
+    assert!(hover("hosts     = trai").contains("40.8kW of 44kW"));
 }
 
 /// A non-breaking space takes two bytes and separates words like any other space.

@@ -75,7 +75,8 @@ fn racks(c: &Compilation) -> Vec<Total> {
         let name =
             if array.iter().all(is_alike) { String::new() } else { format!("{}: ", rack.name) };
         let budget = rack.power.map_or(String::new(), |budget| format!(" of {budget}"));
-        let (power, units) = (Power::of(load).text(), load.units);
+        // A hint stands in source code, so it uses the language's notation.
+        let (power, units) = (Power::of(load).text().replace(" kW", "kW"), load.units);
         totals.push((rack.at.head, format!("{name}{power}{budget}, {units} of {}U", rack.height)));
     }
     totals
