@@ -263,8 +263,11 @@ fn mentions(value: &Value, text: &str) -> bool {
     value.string().contains(text) || inner.any(|value| mentions(value, text))
 }
 
-/// The sum of the limits of Kueue, Volcano, KAI and the ResourceQuota, as a negative number.
+/// The GPUs that Kueue, Volcano or KAI allows, and with less weight those that the ResourceQuota
+/// allows, as a negative number.
 fn gpu_limits(promise: &Promise, objects: &[&Document]) -> i64 {
+    const UNLIMITED: i64 = 1 << 24;
+
     let Some(queue) = promise.queue else { return 0 };
     let object = |kind, name| named(objects, kind, name).unwrap_or(&Value::Null);
 
@@ -277,17 +280,21 @@ fn gpu_limits(promise: &Promise, objects: &[&Document]) -> i64 {
         }
     }
 
-    let of_volcano = object("Queue", &queue.name)["spec"]["capability"].fields();
-    for (resource, limit) in
-        of_volcano.chain(object("ResourceQuota", "gpus")["spec"]["hard"].fields())
-    {
-        if is_gpu(resource.trim_start_matches("requests.")) {
-            limits.push(limit);
-        }
-    }
+    limits.extend(gpus_in(&object("Queue", &queue.name)["spec"]["capability"]));
+    let of_scheduler = sum_of(&limits).unwrap_or(0);
+    let of_namespace = sum_of(&gpus_in(&object("ResourceQuota", "gpus")["spec"]["hard"]));
 
-    let numbers = limits.iter().filter_map(|limit| limit.scalar().parse().ok());
-    numbers.fold(0, i64::saturating_sub)
+    let of_namespace = of_namespace.map_or(UNLIMITED, |limit| limit.min(UNLIMITED));
+    of_scheduler.saturating_mul(-2 * UNLIMITED).saturating_sub(of_namespace)
+}
+
+fn gpus_in(limits: &Value) -> Vec<&Value> {
+    let fields = limits.fields().filter(|(name, _)| is_gpu(name.trim_start_matches("requests.")));
+    fields.map(|(_, limit)| limit).collect()
+}
+
+fn sum_of(limits: &[&Value]) -> Option<i64> {
+    limits.iter().filter_map(|limit| limit.scalar().parse().ok()).reduce(i64::saturating_add)
 }
 
 fn namespace_labels<'a>(promise: &Promise, objects: &[&'a Document]) -> &'a Value {
