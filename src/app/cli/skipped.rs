@@ -17,9 +17,15 @@ pub(super) fn all(c: &Compilation) -> Vec<Skipped> {
     }
 
     let mut all = rules::skipped::find(&c.context(), &c.addons.uncounted(&c.nodes.addon_pods));
-    for advice in c.diagnostics.iter().filter(|diagnostic| ANNOUNCED.contains(&diagnostic.code)) {
+    for advice in &c.diagnostics {
+        let reason = match advice.message.strip_prefix("not checked: ") {
+            Some(reason) => reason,
+            None if ANNOUNCED.contains(&advice.code) => &advice.message,
+            None => continue,
+        };
+
         let subjects = Vec::from_iter(advice.span().map(|at| c.sources.location(at)));
-        all.push(Skipped { code: advice.code, subjects, reason: advice.message.clone() });
+        all.push(Skipped { code: advice.code, subjects, reason: reason.into() });
     }
     all
 }
