@@ -159,14 +159,14 @@ fn a_resource_of_a_chart_reaches_the_pod_and_the_other_rules_run() {
 }
 
 #[test]
-fn a_kueue_queue_must_list_the_resource_of_a_chart() {
+fn a_kueue_queue_needs_the_amount_of_a_charts_resource() {
     let app = edited(SHARE, "image", "queue = team, image");
-    let has_errors = |quota: &str| {
-        let queue = format!("queue team {{ pool = gpus, gpus = 4{quota} }}\n");
-        checked(&project(&format!("{SITE}{CHART}{queue}{app}"))).has_errors()
-    };
-    assert!(has_errors(""));
-    assert!(!has_errors(r#", resources { "nvidia.com/gpumem" = 65536 }"#));
+    let design = format!("{SITE}{CHART}queue team {{ pool = gpus, gpus = 4 }}\n{app}");
+    assert!(checked(&project(&design)).has_errors());
+
+    let stated = r#"pool gpus { resources = { "nvidia.com/gpumem" = 65536 },"#;
+    let bundle = build_bundle(&checked(&project(&edited(&design, "pool gpus {", stated))));
+    assert!(bundle["kubernetes/scheduling/queues.yaml"].contains("name: nvidia.com/gpumem"));
 }
 
 #[test]

@@ -48,7 +48,7 @@ impl Nodes {
             for shape in shapes {
                 let namespace = shape.namespace.as_deref().unwrap_or(&workload.namespace);
                 let is_unknown = |name: &String, _: &mut i128| {
-                    self.may_come_from_chart(design, name) && !is_uncovered(design, namespace, name)
+                    self.may_come_from_chart(design, name) && !has_kueue_quota(design, namespace)
                 };
                 let unknown = Vec::from_iter(shape.requests.extract_if(.., is_unknown));
                 shape.of_charts.extend(unknown);
@@ -58,10 +58,8 @@ impl Nodes {
     }
 }
 
-/// Kueue never admits a pod with a resource that its queue does not list, whatever the nodes have.
-fn is_uncovered(design: &Design, namespace: &str, resource: &str) -> bool {
-    let mut queues = design.queues.iter().filter(|queue| queue.namespace == namespace).peekable();
+/// Kueue admits no pod with a resource that its queue lacks, and a queue has those of its pools.
+fn has_kueue_quota(design: &Design, namespace: &str) -> bool {
     design.cluster.scheduler == Scheduler::Kueue
-        && queues.peek().is_some()
-        && queues.all(|queue| !queue.resources.contains_key(resource))
+        && design.queues.iter().any(|queue| queue.namespace == namespace)
 }

@@ -191,8 +191,12 @@ impl<'a> Part<'a> {
                 format!("{available} per node ({})", self.host.system.title),
             );
         if available == 0 && field == "resources" {
-            return diagnostic
+            let diagnostic = diagnostic
                 .help("add it to the pool's `resources`, if a device plugin advertises it");
+            return match self.workload.queue {
+                Some(_) => diagnostic.note("a queue has a quota only for its pools' resources"),
+                None => diagnostic,
+            };
         }
         if available == 0 {
             return diagnostic.help("use a pool that provides this resource");
