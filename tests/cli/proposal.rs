@@ -89,3 +89,22 @@ fn the_demand_has_the_parameters_of_the_requirements() {
     assert!(page.contains("serves 59 requests at once") && page.contains("token time: 40ms"));
     assert!(!page.contains("model hosts"));
 }
+
+#[test]
+fn a_plain_design_states_its_gpus_and_names_its_own_models() {
+    let design = r#"use std
+        cluster lab { kubernetes = "1.36" }
+        host head : server_1u
+        host big[2] : server_4u { gpu = l40s, gpus = 4 }
+        fabric lan : ethernet { attach = all, existing = true }
+        network lan { cidr = 10.1.0.0/24 }
+        control_plane { hosts = head }
+        pool gpus { hosts = big }
+        workload job : batch { pool = gpus, image = "app:1", gpus = 3, cpu = 1, memory = 8GiB }"#;
+    let dir = directory(&[("cluster.aic", design)]);
+    aic(dir.path(), &["capacity", "--html", "proposal.html"]);
+
+    let page = std::fs::read_to_string(dir.path().join("proposal.html")).unwrap();
+    assert!(page.contains("the workloads request 3 GPUs"), "{page}");
+    assert!(page.contains("maximum power of server_4u"), "{page}");
+}

@@ -349,6 +349,11 @@ def confirm(body: Node, options: list[Option]) -> None:
     for sheet, option in zip(sheets, options, strict=True):
         confirm_sheet(sheet, option)
 
+    # The templates' parameters, and Llama 3.1 8B.
+    is_training = "llama" in body.text
+    for demand in body.all(".demand"):
+        demand.confirm("8.03 100,000,000,000 15" if is_training else "60 3,000 400")
+
     version = aic("--version").split()[1]
     for footer in body.all("footer"):
         footer.confirm(version)

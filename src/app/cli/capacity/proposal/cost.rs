@@ -133,12 +133,14 @@ pub(super) fn open_points(offer: &Offer) -> Vec<String> {
             _ if line.class != Class::System || !has_gpus => continue,
             Some((_, "stated")) => continue,
             Some((watts, "planning")) => {
-                format!("a planning value of {}", html::kilowatts(watts.into()))
+                format!("a planning value of {} for each", html::kilowatts(watts.into()))
             }
-            Some((watts, _)) => format!("an estimate of {}", html::kilowatts(watts.into())),
+            Some((watts, _)) => {
+                format!("an estimate of {} for each", html::kilowatts(watts.into()))
+            }
             None => "no figure for it".into(),
         };
-        let model = markup(line.base.as_ref().unwrap_or(&line.model));
+        let model = markup(&line.model);
         points.push(format!("Ask for the maximum power of {model}. The total has {basis}."));
     }
     points

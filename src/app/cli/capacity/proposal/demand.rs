@@ -3,8 +3,11 @@
 use super::html::options;
 use super::offer::Offer;
 use crate::generate::Compilation;
+use crate::generate::view::workloads;
+use crate::support::base::Rational;
 use crate::support::base::escape::markup;
 use crate::support::base::names::{count_of, grouped};
+use crate::support::base::quantity::decimal;
 
 /// With more workloads, the paragraph would displace the figures.
 const MOST_WORKLOADS: usize = 4;
@@ -13,7 +16,12 @@ const MOST_WORKLOADS: usize = 4;
 pub(super) fn paragraph(offers: &[&Offer]) -> String {
     let mut demands = Vec::<(String, Vec<&Offer>)>::new();
     for offer in offers {
-        for demand in of_workloads(offer.c).into_iter().chain(of_parameters(offer.c)) {
+        let mut stated = [of_workloads(offer.c), of_parameters(offer.c)].concat();
+        if stated.is_empty() {
+            stated.extend(requested_gpus(offer.c));
+        }
+
+        for demand in stated {
             match demands.iter_mut().find(|(known, _)| *known == demand) {
                 Some((_, having)) => having.push(offer),
                 None => demands.push((demand, vec![offer])),
@@ -37,8 +45,8 @@ fn of_workloads(c: &Compilation) -> Vec<String> {
     for workload in &c.design.workloads {
         let name = markup(&workload.name);
         if let Some(model) = workload.model() {
-            let size = grouped(model.parameters.into());
-            texts.push(format!("<code>{name}</code> trains {size} parameters"));
+            let billions = decimal(Rational::new(model.parameters.into(), 1_000_000_000), 2);
+            texts.push(format!("<code>{name}</code> trains {billions} billion parameters"));
         }
         if let Some(load) = workload.inference().and_then(|inference| inference.load) {
             texts.push(format!(
@@ -55,6 +63,11 @@ fn of_workloads(c: &Compilation) -> Vec<String> {
         texts.push(format!("{others} more workloads"));
     }
     texts
+}
+
+fn requested_gpus(c: &Compilation) -> Option<String> {
+    let gpus: i128 = c.design.workloads.ids().into_iter().map(|id| workloads::gpus(c, id)).sum();
+    (gpus > 0).then(|| format!("the workloads request {}", count_of(gpus as usize, "GPU")))
 }
 
 fn of_parameters(c: &Compilation) -> Vec<String> {

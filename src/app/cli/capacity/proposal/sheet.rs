@@ -146,7 +146,7 @@ fn parts(page: &Page, offer: &Offer) -> String {
     if page.prices.is_some() {
         out += &format!("<th>Each{0}</th><th>Total{0}</th>", page.currency());
     }
-    out += "</tr></thead>\n";
+    out += "</tr></thead><tbody>\n";
 
     let is_alike = |a: &Part, b: &Part| (a.group, &a.name, a.price) == (b.group, &b.name, b.price);
     let rows = Vec::from_iter(offer.parts.chunk_by(is_alike));
@@ -155,7 +155,7 @@ fn parts(page: &Page, offer: &Offer) -> String {
     for (index, alike) in rows.iter().enumerate() {
         // A page break must not part the total from the last rows.
         if index == rows.len().saturating_sub(LAST_ROWS) {
-            out += "<tbody class=\"last\">";
+            out += "</tbody><tbody class=\"last\">";
         }
 
         let (part, count) = (&alike[0], alike.iter().map(|part| part.count).sum::<usize>());
@@ -189,7 +189,7 @@ fn parts(page: &Page, offer: &Offer) -> String {
             "<tr class=\"total\"><th>Total</th><td></td><td colspan=\"3\">{total}</td></tr>\n"
         );
     }
-    out + "</table>\n"
+    out + "</tbody></table>\n"
 }
 
 fn lengths(cables: &[Part]) -> String {
