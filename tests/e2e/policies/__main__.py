@@ -119,7 +119,14 @@ def compare():
 
 def example(name):
     build(name)
-    compare()
+    if policies_of("build"):
+        compare()
+        return
+
+    # Without a policy, the list can only have the clients of a gateway, whose proxy checks them.
+    listed = Path("build/network/flows.csv")
+    lines = listed.read_text().splitlines()[1:] if listed.exists() else []
+    assert all(line.endswith(",gateway client") for line in lines), lines
 
 
 def environments():
