@@ -195,3 +195,61 @@ fn a_quota_of_a_manifest_limits_claims() {
     let bundle = build_bundle(&checked(&with_file(&project(&design), "quota.yaml", quota)));
     assert_has(&bundle, "README.md", "a PVC within the quota for `guests`");
 }
+
+const EXPOSED: &str = r#"gateway door {
+  pool = cpus, addresses = 10.1.0.9, certificate : secret { secret = "old-tls" }
+}
+workload web : service {
+  pool = cpus, image = "app:1", cpu = 1, memory = 1GiB, pull_secrets = ["registry"]
+  port http { number = 8080, expose = door, host = "web.example.com", auth = own }
+}
+workload tool : batch {
+  pool = cpus, image = "app:1", cpu = 1, memory = 1GiB
+  pod { imagePullSecrets = [{ name = "mirror" }] }
+}
+"#;
+
+#[test]
+fn the_required_secrets_are_those_of_the_final_objects() {
+    let path = "/spec/listeners/1/tls/certificateRefs/0/name";
+    let patch = format!(
+        "patch tls {{ target = \"Gateway/door\"\n\
+        json = [{{ op = \"replace\", path = \"{path}\", value = \"new-tls\" }}] }}\n"
+    );
+    let bundle = bundle(&format!("{DESIGN}{EXPOSED}{patch}"));
+
+    for name in ["new-tls", "registry", "mirror"] {
+        assert_has(&bundle, "install/README.md", &format!("Secret `{name}` is required"));
+    }
+    assert!(!bundle["install/needs.tsv"].contains("old-tls"));
+}
+
+#[test]
+fn planned_values_are_not_checked_against_a_patch_of_their_objects() {
+    let note = "are not checked against the patches** of";
+    let moved = patched("StorageClass/files", r#"merge { parameters { server = "10.1.0.6" } }"#);
+    for page in ["README.md", "storage/plan.md", "install/README.md"] {
+        assert_has(&moved, page, &format!("{note} StorageClass `files`"));
+    }
+    assert!(!moved["network/README.md"].contains(note));
+    assert_has(&patched("NetworkPolicy/team/*", DELETE), "network/README.md", note);
+
+    let labelled = patched("StorageClass/files", r#"merge { metadata { labels { a = "b" } } }"#);
+    assert!(labelled.values().all(|page| !page.contains(note)));
+}
+
+#[test]
+fn a_stricter_patch_is_shown_and_breaks_no_promise() {
+    let limit = r#"merge { spec { hard { "requests.nvidia.com/gpu" = "1" } } }"#;
+    let design =
+        format!("{DESIGN}patch edit {{ target = \"ResourceQuota/team/gpus\", {limit} }}\n");
+    assert!(checked(&project(&design)).diagnostics.iter().all(|found| found.code != "AIC1424"));
+    assert_has(&bundle(&design), "users/team/README.md", "(`requests.nvidia.com/gpu: 1`)");
+
+    let level = r#""pod-security.kubernetes.io/enforce" = "restricted""#;
+    let limited = edited(DESIGN, "gpus = 8", "gpus = 8, time_limit = 8h");
+    let patch =
+        format!("target = \"Namespace/team\", merge {{ metadata {{ labels {{ {level} }} }} }}");
+    let bundle = bundle(&format!("{limited}patch edit {{ {patch} }}\n"));
+    assert_has(&bundle, "users/README.md", "| `team` | restricted |");
+}

@@ -134,7 +134,7 @@ def effects(bundle: Path) -> dict[str, object]:
     return found
 
 
-def is_shown(page: Page, choice: Json) -> bool:
+def is_shown(page: Page, choice: Json, counts_more: bool = False) -> bool:
     kind, _, name = choice["declaration"].partition(".")
     if choice["kind"] == "pool":
         title = f"Gateway `{name}`" if kind == "gateway" else name.replace("_", "-")
@@ -143,8 +143,12 @@ def is_shown(page: Page, choice: Json) -> bool:
             row.get("Why this pool") == choice["text"] for own, row in tables.each(page, "Workload") if own == wanted
         )
 
-    cells = [codes(row["Field"]) for row in page.rows("Subject") + page.rows("Assumption")]
-    return any(choice["field"] in cell and f"{kind} {name}" in cell for cell in cells)
+    for row in page.rows("Subject") + page.rows("Assumption"):
+        # A long list names only its first declaration.
+        is_listed = f"{kind} {name}" in codes(row["Field"]) or (counts_more and row["Field"].endswith(" more"))
+        if choice["field"] in codes(row["Field"]) and is_listed:
+            return True
+    return False
 
 
 def check_choices(scratch: Path, counts: Counter[str]) -> Iterator[str]:
@@ -164,7 +168,7 @@ def check_choices(scratch: Path, counts: Counter[str]) -> Iterator[str]:
                 yield f"{subject}: {errors[0]}"
                 continue
 
-            if not is_shown(page, choice):
+            if not is_shown(page, choice, counts_more=True):
                 yield f"{subject}: the page had no row"
             if is_shown(Page(scratch / "after"), choice):
                 yield f"{subject}: the row remains"

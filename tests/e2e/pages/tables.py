@@ -150,9 +150,14 @@ def queues(page: Page, facts: Facts) -> Claims:
     for name, row in each(page, "Queue"):
         cells = [cell for heading, cell in row.items() if heading.startswith("Quota in")]
         shown = sorted((*numbers(cell), 0)[:2] for cell in cells if any(numbers(cell)))
-        yield f"queue quota: {name}", shown, None if "no limit" in cells else quotas(name, facts)
-
+        granted = None if "no limit" in cells else quotas(name, facts)
         spec = dig(facts.named("ClusterQueue", name), "spec")
+        if granted and any("without a limit" in cell for cell in cells):
+            limits = ["borrowingLimit" in it for gpus in flavors({"spec": spec}).values() for it in gpus]
+            yield f"borrowing limit: {name}", False, all(limits)
+            shown, granted = ([(nominal, 0) for nominal, _ in pairs] for pairs in (shown, granted))
+        yield f"queue quota: {name}", shown, granted
+
         if cohort := row.get("Cohort"):
             yield f"queue cohort: {name}", cohort.strip("`").replace("/", "-"), spec.get("cohortName")
 
@@ -209,7 +214,9 @@ def storage(page: Page, facts: Facts) -> Claims:
         own = {
             it["metadata"]["name"] for it in facts.all("StorageClass") if source(it).endswith(f".{name.split('.')[-1]}")
         }
-        if cell or (own and not is_static(own, facts)):
+        if "a patch deletes its class" in row["Request it with"]:
+            yield f"deleted class: {name}", False, name.replace(".", "-") in own
+        elif cell or (own and not is_static(own, facts)):
             yield f"StorageClass: {name}", True, bool(own & set(codes(cell))) if own else None
 
         if storage_class := facts.named("StorageClass", "".join(codes(cell))):

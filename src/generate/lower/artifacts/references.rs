@@ -69,6 +69,24 @@ pub(crate) fn required_by(object: &Value) -> BTreeSet<Reference<'_>> {
     found
 }
 
+/// The Secrets with which an object pulls images or serves TLS. Its pods start without them.
+pub(crate) fn side_secrets(object: &Value) -> BTreeSet<Reference<'_>> {
+    let mut names = Vec::new();
+    for pod in templates::all(object) {
+        names.extend(pod.find("spec.imagePullSecrets.*.name"));
+    }
+
+    // With such an annotation, cert-manager writes the certificate.
+    let mut annotations = object["metadata"]["annotations"].fields();
+    if !annotations.any(|(key, _)| key.starts_with("cert-manager.io/")) {
+        names.extend(object.find("spec.listeners.*.tls.certificateRefs.*.name"));
+        names.extend(object.find("spec.tls.*.secretName"));
+    }
+
+    let namespace = object["metadata"]["namespace"].as_str();
+    set_of(names.iter().map(|name| Reference { kind: "Secret", namespace, name: name.string() }))
+}
+
 /// The Networks that GKE attaches to the pods of an object.
 pub(crate) fn gke_networks(object: &Value) -> Vec<String> {
     let mut names = Vec::new();
@@ -122,7 +140,7 @@ impl Artifacts {
     pub(crate) fn referenced_names(&self, kind: &str) -> BTreeSet<String> {
         let mut names = BTreeSet::new();
         for (_, document) in self.documents_under("") {
-            for reference in of(&document.value) {
+            for reference in of(&document.value).union(&side_secrets(&document.value)) {
                 if reference.kind == kind {
                     names.insert(reference.name.to_owned());
                 }

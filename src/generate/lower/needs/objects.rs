@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::Value;
+
 use super::super::Artifacts;
 use super::existing;
 use super::secrets::{self, Required, Use};
@@ -86,6 +88,7 @@ impl Name {
 #[derive(Default)]
 struct Users {
     keys: BTreeSet<String>,
+    /// Whether a workload or a certificate needs it, and not only an operator.
     has_workload: bool,
     /// Whether the design declares that the cluster has the object.
     is_declared: bool,
@@ -129,9 +132,16 @@ pub(super) fn missing(
     let mut required = secrets::required(c);
     required.retain(|entry| !provided.contains(&name_of(entry)));
     if !c.design.patches.is_empty() {
+        let documents = artifacts.documents_under("");
         let [secrets, maps] = ["Secret", "ConfigMap"].map(|kind| artifacts.referenced_names(kind));
-        let is_named = |name: &String| secrets.contains(name) || maps.contains(name);
-        required.retain(|entry| entry.usage != Use::Pod || is_named(&entry.name));
+        required.retain(|entry| match entry.usage {
+            Use::Pod => secrets.contains(&entry.name) || maps.contains(&entry.name),
+            // Each gateway controller has fields of its own for these.
+            Use::Certificate | Use::Login => {
+                documents.iter().any(|(_, document)| has_name(&document.value, &entry.name))
+            }
+            Use::Alertmanager | Use::Chart | Use::Storage(_) => true,
+        });
     }
     for entry in &required {
         let users = named.remove(&name_of(entry)).unwrap_or_default();
@@ -157,6 +167,12 @@ pub(super) fn missing(
     (needs, required)
 }
 
+/// Whether any field has the name as its value, alone or after a namespace.
+fn has_name(value: &Value, name: &str) -> bool {
+    let mut inner = value.fields().map(|(_, field)| field).chain(value.items());
+    value.string().rsplit('/').next() == Some(name) || inner.any(|value| has_name(value, name))
+}
+
 fn provided(artifacts: &Artifacts, applied: &[Applied]) -> BTreeSet<Name> {
     let of_platform = artifacts.documents_under("cluster/");
     let of_platform = of_platform.iter().map(|(_, document)| &document.value);
@@ -180,10 +196,16 @@ fn named(applied: &[Applied]) -> BTreeMap<Name, Users> {
         let is_workload = BundlePath(object.file).is_in(Folder::Workloads);
         let key = object.key();
 
-        for reference in references::required_by(object.value) {
+        // A manifest often names a pull secret that only some clusters need.
+        let secrets = match object.is_copied {
+            true => BTreeSet::new(),
+            false => references::side_secrets(object.value),
+        };
+
+        for &reference in references::required_by(object.value).union(&secrets) {
             let users = named.entry(Name::of(reference)).or_default();
             users.keys.insert(key.clone());
-            users.has_workload |= is_workload;
+            users.has_workload |= is_workload || secrets.contains(&reference);
             users.has_generated |= !object.is_copied;
         }
         for network in references::gke_networks(object.value) {

@@ -265,10 +265,16 @@ impl Page<'_> {
         if has_workloads {
             let is_changed =
                 self.settings.changes_placement || workloads::differ_from_placement(self.c);
+            let mut shapes = self.c.nodes.pods.iter().flatten();
+            let needs_chart = shapes.any(|shape| !shape.of_charts.is_empty());
+
             sentences.push(match self.c.nodes_in_service().proof {
                 _ if is_changed => "**It is not checked whether all workloads fit at once,** \
                     because a patch or a `pod` block changes what the placement counted."
                     .to_owned(),
+                Proof::Fits if needs_chart => "All workloads fit at once, **but the resources \
+                    that only a chart provides are not checked.**"
+                    .into(),
                 Proof::Fits => "All workloads fit at once.".into(),
                 Proof::Unknown => "It is not checked whether all workloads fit at once.".into(),
                 _ => "**The workloads do not all fit at once.** See `aic capacity`.".into(),

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use super::patched;
 use super::{Bundle, operators, restrictions, steps, unexecuted};
 use crate::generate::Compilation;
 use crate::generate::lower::install;
@@ -22,6 +23,7 @@ pub(super) fn page(bundle: &Bundle) -> String {
     out += &steps::order(bundle);
     out.extend(existing(&c.design.cluster, needs));
     write_prerequisites(needs, &mut out);
+    out += &patched::note(bundle.settings, patched::SERVERS_AND_NAMES, "Servers and DNS names");
     write_notes(c, &mut out);
 
     if bundle.page_of_restrictions() == PATH {

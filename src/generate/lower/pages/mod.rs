@@ -8,6 +8,7 @@ pub(crate) mod hosts;
 pub(super) mod installation;
 mod network;
 mod operators;
+mod patched;
 mod platforms;
 pub(crate) mod queue;
 mod quotas;

@@ -1,14 +1,17 @@
 //! The first page's table of queues.
 
+use serde_json::Value;
+
 use super::cluster::{Page, codes, span};
 use super::table::Table;
 use crate::generate::Compilation;
 use crate::generate::lower::settings::Settings;
 use crate::generate::view::queues::{self, Allowance, QueueView, Scope};
+use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::QueueId;
 use crate::plan::nodes::format_amount;
 use crate::support::base::escape::code;
-use crate::support::base::names::{count_of, grouped};
+use crate::support::base::names::{count_of, grouped, some_of};
 
 const QUEUES: &str = "kubernetes/scheduling/queues.yaml";
 
@@ -116,7 +119,8 @@ pub(super) fn stated<'a>(
     (scopes, views)
 }
 
-/// The quota of each resource that a queue's `resources` names, for each flavor.
+/// The quota of each resource that a queue's `resources` names, for each flavor, and the limits
+/// that patches and manifests set in its namespace.
 pub(super) fn others(c: &Compilation, settings: &Settings, id: QueueId) -> Vec<String> {
     let mut texts = Vec::new();
     for (name, declared) in &c.design.queues[id].resources {
@@ -134,7 +138,19 @@ pub(super) fn others(c: &Compilation, settings: &Settings, id: QueueId) -> Vec<S
             texts.push(format!("{} {}{place}", quota.amount(), code(name)));
         }
     }
+
+    let limits = settings.added_limits.get(&c.design.queues[id].namespace);
+    texts.extend(limits.into_iter().flatten().map(limit_text));
     texts
+}
+
+fn limit_text(object: &Value) -> String {
+    let name = code(object["metadata"].string_of("name"));
+    let title = format!("the limits of {} {name}", object.string_of("kind"));
+
+    let hard = object["spec"]["hard"].fields();
+    let hard = Vec::from_iter(hard.map(|(key, limit)| code(&format!("{key}: {}", limit.scalar()))));
+    if hard.is_empty() { title } else { format!("{title} ({})", some_of(&hard)) }
 }
 
 fn allowance_text(allowance: Allowance, scope: &Scope) -> String {

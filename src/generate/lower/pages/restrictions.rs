@@ -119,11 +119,15 @@ fn level<'a>(c: &Compilation, objects: &[&'a Value], has_policy: bool) -> &'a st
         return "unchanged";
     };
     let labels = &namespace["metadata"]["labels"];
-    if has_policy && labels.get(admission::label(&c.design)).is_some() {
+    let enforced = labels["pod-security.kubernetes.io/enforce"].as_str();
+
+    // The label and the admission policy both apply, so the stricter one counts.
+    let is_tenant = has_policy && labels.get(admission::label(&c.design)).is_some();
+    if is_tenant && enforced != Some("restricted") {
         return c.design.cluster.pod_security.as_str();
     }
 
-    match labels["pod-security.kubernetes.io/enforce"].as_str() {
+    match enforced {
         Some(level) => level,
         None if labels.get("pod-security.kubernetes.io/warn").is_some() => "only warns",
         None => "not set by the bundle",
@@ -191,7 +195,7 @@ fn quota(bundle: &Bundle, namespace: &str, objects: &[&Value], is_foreign: bool)
     if limits.is_empty() {
         return if is_foreign { "unchanged" } else { "none" }.into();
     }
-    Vec::from_iter(limits.into_iter().rev()).join(", and ")
+    Vec::from_iter(limits.into_iter().rev()).join("; ")
 }
 
 /// The namespaces of exposed ports in which a generated policy selects the pods.

@@ -3,11 +3,11 @@
 use std::fmt::Write as _;
 
 use super::cluster::{Page, codes, span};
+use super::patched;
 use super::table::Table;
 use crate::generate::view::stores::{self, Request, Store, size_text};
-use crate::language::design::Volume;
 use crate::support::base::Rational;
-use crate::support::base::names::{count_of, list_of, some_of};
+use crate::support::base::names::{count_of, some_of};
 
 const DECLARED: &str = "a `volume` in the design";
 
@@ -31,7 +31,10 @@ pub(super) fn table(page: &Page) -> String {
                 format!("{mark}{}{per}", size_text(bytes)).replace(' ', "\u{a0}")
             })
         };
-        let volumes = store.volumes.iter().filter_map(|volume| volume_text(page, volume));
+        let volumes = store
+            .volumes
+            .iter()
+            .filter_map(|volume| Some(format!("`{}` {}", volume.name, settings.size_of(volume)?)));
         let class = store.class.as_ref().filter(|name| !settings.is_deleted("StorageClass", name));
         let default = if class.is_some() && class == default.as_ref() { " (default)" } else { "" };
 
@@ -52,6 +55,9 @@ pub(super) fn table(page: &Page) -> String {
     table.shorten(files);
 
     let mut out = table.text("store");
+    if stores.iter().any(|store| store.redundancy().is_some() || store.usable.is_some()) {
+        out += &patched::note(settings, patched::STORES, "Redundancy, sizes and rates");
+    }
     for shared in stores.chunk_by(|a, b| a.storage.name == b.storage.name) {
         let (Some(raw), true) = (shared[0].raw, shared[0].is_estimated()) else { continue };
         let storage = shared[0].storage;
@@ -89,15 +95,4 @@ fn request_text(page: &Page, store: &Store) -> String {
     }
     parts.push(if parts.is_empty() { "a PVC" } else { "elsewhere a PVC" }.into());
     parts.join("; ")
-}
-
-/// `None` if a patch has deleted the volume's PVCs.
-fn volume_text(page: &Page, volume: &Volume) -> Option<String> {
-    let name = &volume.name;
-    if !page.settings.is_patched("PersistentVolumeClaim", None, Some(name)) {
-        return Some(format!("`{name}` {}", volume.size));
-    }
-
-    let sizes = Vec::from_iter(page.settings.claims.get(name)?.iter().cloned());
-    Some(format!("`{name}` {}", list_of(&sizes, "or")))
 }

@@ -13,8 +13,9 @@ use super::passes::patches::Applied;
 use crate::generate::Compilation;
 use crate::k8s::manifests::kinds::is_default_class;
 use crate::k8s::manifests::tree::Tree as _;
-use crate::language::design::{Pool, Queue};
+use crate::language::design::{Pool, Queue, Volume};
 use crate::support::base::Table;
+use crate::support::base::names::list_of;
 use quotas::QueueQuotas;
 
 const CLASS_LIMIT: &str = ".storageclass.storage.k8s.io/requests.storage";
@@ -34,11 +35,15 @@ pub(crate) struct Settings {
     pub taints: Table<Pool, Vec<(String, bool)>>,
     pub classes: BTreeMap<String, StorageClass>,
     /// The sizes of the PVCs with a name, in all namespaces.
-    pub claims: BTreeMap<String, BTreeSet<String>>,
+    claims: BTreeMap<String, BTreeSet<String>>,
     /// Each class, namespace and ResourceQuota that limits storage. The class is empty for all.
     storage_limits: Vec<[String; 3]>,
     /// The objects that a patch has changed, and whether they still exist.
     patched: BTreeMap<Identity, bool>,
+    /// Those among them that are deleted, or differ outside their metadata.
+    pub reconfigured: BTreeSet<Identity>,
+    /// By namespace: the ResourceQuotas and LimitRanges that a patch or a manifest sets.
+    pub added_limits: BTreeMap<String, Vec<Value>>,
     /// Whether a patch changes something that the placement of pods has counted.
     pub changes_placement: bool,
 }
@@ -56,7 +61,8 @@ impl Settings {
         let generated = documents.iter().map(|(_, document)| &document.value);
         let objects = Vec::from_iter(generated.chain(copied.iter().map(|object| &*object.value)));
 
-        let patched = patched(&objects, applied);
+        let patched = patched(&objects, applied, |before, after| before == after);
+        let reconfigured = self::patched(&objects, applied, differs_only_in_metadata);
         let mut settings = Self {
             queues: quotas::of_queues(c, &objects, &patched),
             taints: taints::of_pools(c, artifacts),
@@ -64,12 +70,30 @@ impl Settings {
             claims: BTreeMap::new(),
             storage_limits: Vec::new(),
             patched,
+            reconfigured: reconfigured.into_keys().collect(),
+            added_limits: BTreeMap::new(),
             changes_placement: applied.changes_placement,
         };
         for object in objects {
             settings.read_storage(object);
         }
+
+        for (_, document) in &documents {
+            if settings.reconfigured.contains(&identity(&document.value)) {
+                settings.read_limits(&document.value);
+            }
+        }
+        for object in &copied {
+            settings.read_limits(&object.value);
+        }
         settings
+    }
+
+    fn read_limits(&mut self, object: &Value) {
+        if ["ResourceQuota", "LimitRange"].contains(&object.string_of("kind")) {
+            let namespace = object["metadata"].string_of("namespace");
+            self.added_limits.entry(namespace.into()).or_default().push(object.clone());
+        }
     }
 
     fn read_storage(&mut self, object: &Value) {
@@ -113,6 +137,14 @@ impl Settings {
         self.patched.get(&[kind, "", name].map(str::to_owned)) == Some(&false)
     }
 
+    /// The sizes of a volume's PVCs. `None` if a patch has deleted them.
+    pub fn size_of(&self, volume: &Volume) -> Option<String> {
+        if !self.is_patched("PersistentVolumeClaim", None, Some(&volume.name)) {
+            return Some(volume.size.to_string());
+        }
+        Some(list_of(&Vec::from_iter(self.claims.get(&volume.name)?.iter().cloned()), "or"))
+    }
+
     /// The default StorageClass. A distribution can provide one that the bundle does not contain.
     pub fn default_class(&self, c: &Compilation) -> Option<String> {
         let marked = self.classes.iter().find(|(_, class)| class.is_default);
@@ -143,7 +175,16 @@ impl Settings {
     }
 }
 
-fn patched(objects: &[&Value], applied: &Applied) -> BTreeMap<Identity, bool> {
+fn differs_only_in_metadata(before: &Value, after: &Value) -> bool {
+    let mut keys = before.fields().chain(after.fields()).map(|(key, _)| key);
+    keys.all(|key| key == "metadata" || before[key] == after[key])
+}
+
+fn patched(
+    objects: &[&Value],
+    applied: &Applied,
+    is_same: fn(&Value, &Value) -> bool,
+) -> BTreeMap<Identity, bool> {
     // Of several changes to one object, the first one has the declared version.
     let mut declared = BTreeMap::new();
     for change in applied.changes.iter().rev() {
@@ -157,7 +198,7 @@ fn patched(objects: &[&Value], applied: &Applied) -> BTreeMap<Identity, bool> {
     for object in objects {
         let id = identity(object);
         match declared.get(&id) {
-            Some(before) if before == object => patched.remove(&id),
+            Some(before) if is_same(before, object) => patched.remove(&id),
             Some(_) => patched.insert(id, true),
             None => None,
         };

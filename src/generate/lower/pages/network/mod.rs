@@ -4,22 +4,25 @@ mod cabling;
 pub(super) mod connectivity;
 mod subnets;
 
-use super::Bundle;
+use super::{Bundle, patched};
 use crate::generate::Compilation;
 use crate::generate::lower::Content;
 use crate::generate::lower::network::site::{leased, records};
 
 pub(super) fn page(bundle: &Bundle) -> Option<Content> {
     let connectivity = connectivity::section(bundle.c, bundle.artifacts);
+    let note = patched::note(bundle.settings, patched::NETWORK, "The addresses, MTUs and flows");
     if bundle.c.design.fabrics.is_empty() {
-        return Some(Content::Text(format!("# Network\n{}", connectivity?)));
+        return Some(Content::Text(format!("# Network\n{note}{}", connectivity?)));
     }
 
     // The analysis of the fabrics is slow, so the page is rendered only if it is written.
     let parts = cabling::parts(bundle.artifacts);
     Some(Content::Stream(Box::new(move |c, out| {
+        let cabling = cabling::page(c, &parts);
+        let (title, cabling) = cabling.split_at(cabling.find('\n').map_or(0, |end| end + 1));
         let sections = [
-            cabling::page(c, &parts),
+            format!("{title}{note}{cabling}"),
             cabling::uplinks(c),
             cabling::routed_uplinks(c),
             dhcp_and_dns(c),

@@ -77,8 +77,9 @@ fn page(
     out.extend((!mounts.is_empty()).then_some("\n## Volumes\n\n"));
     for (volume, path) in mounts {
         let (volume, path) = (&c.design.volumes[volume], path.replace(['`', '\n'], " "));
-        let _ =
-            writeln!(out, "- `{}` has {}, and is mounted at `{path}`.", volume.name, volume.size);
+        if let Some(size) = settings.size_of(volume) {
+            let _ = writeln!(out, "- `{}` has {size}, and is mounted at `{path}`.", volume.name);
+        }
     }
     out += &services(c, queue);
     let mut classes = Vec::new();

@@ -8,6 +8,7 @@ mod supply;
 
 use std::fmt::Write as _;
 
+use super::patched;
 use crate::generate::Compilation;
 use crate::generate::lower::settings::Settings;
 use crate::language::design::{Addition, Checkpoint, Design, Volume, Workload};
@@ -42,6 +43,12 @@ pub(super) fn page(c: &Compilation, settings: &Settings) -> Option<String> {
         "# Storage plan for {}\n\nNo value here is measured. {tests}{INTRODUCTION}",
         design.cluster.name
     );
+    out += &patched::note(settings, patched::STORAGE, "The figures");
+    let mut manifests = c.manifests.iter();
+    if manifests.any(|manifest| manifest.of_kind("PersistentVolumeClaim").next().is_some()) {
+        out += "\nThe figures do not include the PVCs of manifests.\n";
+    }
+
     classes::section(c, settings, &mut out);
     for (id, storage) in design.storages.with_ids() {
         let _ = write!(out, "\n## {} ({})\n", storage.name, storage.word());
