@@ -194,6 +194,24 @@ fn a_new_host_name_needs_its_record_first() {
 }
 
 #[test]
+fn the_pods_of_a_removed_host_may_not_fit_into_the_gaps() {
+    let servers = r#"
+        workload small : service {
+          image = "a:1", pool = gpus, cpu = 1, memory = 58GiB, replicas = 4
+        }
+        workload big : service {
+          image = "a:1", pool = gpus, cpu = 1, memory = 116GiB, replicas = 4
+        }"#;
+    let design = edited(&edited(FULL, CHAT, servers), "gpu[3]", "gpu[4]");
+
+    let crowded = after(&design, &[["gpu[4]", "gpu[3]"]]);
+    assert_order(&crowded, &["remove.yml", "If pods of `big` stay pending"]);
+
+    let roomy = after(&edited(&design, "gpu[4]", "gpu[8]"), &[["gpu[8]", "gpu[7]"]]);
+    assert!(!commands(&roomy).contains("stay pending"));
+}
+
+#[test]
 fn large_pods_may_not_fit_between_small_ones() {
     let servers = r#"
         workload big : service {

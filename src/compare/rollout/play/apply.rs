@@ -1,5 +1,7 @@
 //! Plays the step that applies the new workloads: removals, additional pods and updates.
 
+use std::collections::BTreeSet;
+
 use serde_json::json;
 
 use super::cluster::Running;
@@ -40,15 +42,34 @@ impl<'a> Player<'_, 'a> {
             Some(old) => old.count < new.count() || old.needs != new.pods[0].needs,
             None => true,
         };
-        if !self.cluster.running.iter().any(is_growing) {
+        let growing = self.cluster.running.iter().filter(|running| is_growing(running));
+        self.find_places(&set_of(growing.map(|running| running.workload.title())));
+    }
+
+    /// The pods of the hosts that have left need such gaps too, once all servers have their sizes.
+    pub(super) fn resettle(&mut self) {
+        let Rollout { after, comparison, .. } = *self.rollout;
+        let displaced = std::mem::take(&mut self.displaced);
+        if displaced.is_empty() {
             return;
         }
+
+        self.cluster.adopt_hosts(after, &self.leaving);
+        self.cluster.running = self.cluster.pods_of(after, &comparison.servers[1], |_| Vec::new());
+        self.find_places(&displaced);
+    }
+
+    fn find_places(&mut self, servers: &BTreeSet<String>) {
+        if servers.is_empty() {
+            return;
+        }
+        self.displaced.retain(|title| !servers.contains(title));
 
         let hosts = Drain::new(&self.cluster, &[]);
         let mut found = Vec::new();
         for (index, running) in self.cluster.running.iter().enumerate() {
             let Some(server) = running.server else { continue };
-            if !is_growing(running)
+            if !servers.contains(&running.workload.title())
                 || hosts.room(index, &running.pods[0], server) == running.count()
             {
                 continue;
@@ -72,7 +93,16 @@ impl<'a> Player<'_, 'a> {
         let name = &running.workload.name;
         let hosts = &running.pods[0].hosts;
         let [mut stop, mut start] = [Vec::new(), Vec::new()];
-        for other in &self.cluster.running {
+
+        // Large and few pods start first, because the others can leave no gap for them.
+        let mut others = Vec::from_iter(&self.cluster.running);
+        others.retain(|other| other.server.is_some());
+        others.sort_by_key(|other| {
+            let pods = &other.pods[0];
+            (pods.hosts.first().map(|host| pods.slots(&self.cluster.empty[*host])), pods.count)
+        });
+
+        for other in others {
             let Some(replicas) = other.server.and_then(|server| server.replicas) else { continue };
             let is_near = other.pods[0].hosts.iter().any(|host| hosts.binary_search(host).is_ok());
             if is_near && !std::ptr::eq(other.workload, running.workload) {

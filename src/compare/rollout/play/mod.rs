@@ -108,6 +108,8 @@ struct Player<'r, 'a> {
     /// The pods of each entry in the outcome's stops that any drain would stop.
     exposed: BTreeMap<String, Running<'a>>,
     relaxed: BTreeSet<String>,
+    /// The workloads that could run on a host that has left.
+    displaced: BTreeSet<String>,
 }
 
 impl Event {
@@ -132,6 +134,7 @@ impl<'a> Rollout<'a> {
             player.task = index;
             task.events.iter().for_each(|event| player.play(event));
         }
+        player.resettle();
         player.finish()
     }
 }
@@ -165,6 +168,7 @@ impl<'r, 'a> Player<'r, 'a> {
             drained: BTreeSet::new(),
             exposed: BTreeMap::new(),
             relaxed: BTreeSet::new(),
+            displaced: BTreeSet::new(),
         }
     }
 
@@ -174,8 +178,7 @@ impl<'r, 'a> Player<'r, 'a> {
             Event::Leave(host) => {
                 self.drain(std::slice::from_ref(host));
                 for host in self.cluster.indices_of([host]) {
-                    self.cluster.is_in_service[host] = false;
-                    self.leaving.remove(&host);
+                    self.leave(host);
                 }
             }
             Event::Join(hosts) => {
@@ -190,6 +193,17 @@ impl<'r, 'a> Player<'r, 'a> {
             }
         }
         self.played.clear();
+    }
+
+    fn leave(&mut self, host: usize) {
+        self.cluster.is_in_service[host] = false;
+        self.leaving.remove(&host);
+
+        for running in &self.cluster.running {
+            if running.pods.iter().any(|pods| pods.hosts.binary_search(&host).is_ok()) {
+                self.displaced.insert(running.workload.title());
+            }
+        }
     }
 
     /// Lowers the replicas that the new bundle lowers, if a drain of their hosts would come first.
