@@ -229,3 +229,13 @@ fn large_pods_may_not_fit_between_small_ones() {
     let roomy = after(&edited(&design, "gpu[4]", "gpu[8]"), &[["replicas = 2", "replicas = 3"]]);
     assert!(!roomy.headline().contains("room"), "{}", roomy.headline());
 }
+
+#[test]
+fn a_host_that_is_left_out_gets_no_reboot() {
+    let old = crate::common::example("talos");
+    let design = edited(&old["cluster.aic"], "count = 32 }", "count = 16 }");
+    let all = commands(&compared(&old, &with_file(&old, "cluster.aic", design)));
+
+    let reboot = all.lines().find(|line| line.ends_with(" reboot")).expect(&all);
+    assert!(reboot.contains(r#""${AIC_LEFT_OUT:-}" || talosctl --nodes"#), "{reboot}");
+}

@@ -11,6 +11,7 @@ use crate::generate::lower::provision::{self, Role, Step};
 use crate::language::design::Capability;
 use crate::support::base::bundle_path::Area;
 use crate::support::base::compact::{map_of, set_of};
+use crate::support::base::escape::shell_word;
 
 /// The value of Ansible's `--limit`.
 pub(super) fn limit(hosts: &[&Host]) -> String {
@@ -253,7 +254,8 @@ impl<'a> Rollout<'a> {
         let mut actions = vec![self.copy(hosts, changes)];
         if changes.iter().any(|change| change.impact == Impact::Reboot) {
             for host in hosts {
-                actions.extend(self.for_host(self.after.cluster.profile().reboot, host));
+                let reboot = self.for_host(self.after.cluster.profile().reboot, host);
+                actions.extend(reboot.into_iter().map(|action| unless_left_out(host, action)));
             }
             actions.push(Action::operate("rebooted", hosts));
         }
@@ -286,4 +288,11 @@ impl<'a> Rollout<'a> {
         let text = format!("apply these files to {}, as hosts/README.md describes:", limit(hosts));
         Action::Do(text, Vec::from_iter(files))
     }
+}
+
+/// A platform's own command does not know that `operate.sh skip-down` has left a host out.
+fn unless_left_out(host: &Host, action: Action) -> Action {
+    let Action::Run(command) = action else { return action };
+    let name = shell_word(&host.name);
+    Action::Run(format!("grep -qsFx {name} \"${{AIC_LEFT_OUT:-}}\" || {command}"))
 }
