@@ -23,6 +23,8 @@ class Scenario:
     replaced: str = "^$"
     # Text with which the script records a failed measurement, and continues.
     recorded_as: str = ""
+    # Whether the script polls until a deadline, so that a failed attempt adds no call.
+    polls: bool = False
 
 
 FALSE_SUCCESS = "false success"
@@ -83,7 +85,8 @@ class Trial:
 
         if missing := differences(self.after, self.machine.state(), ""):
             return f"{FALSE_SUCCESS}: the result differs in {missing[:3]}"
-        if run.calls.count(call) <= self.reference.calls.count(call):
+        is_repeated = run.calls.count(call) > self.reference.calls.count(call)
+        if not is_repeated and not (self.scenario.polls and run.output != self.reference.output):
             return f"{FALSE_SUCCESS}: the call was neither repeated nor reported"
         return None
 

@@ -350,7 +350,7 @@ OPERATE = [
     # An OSD stays out if someone else has marked it, if it does not start, or if its host is evacuated.
     operate("ceph-recover c", "mark down-c osd-out", invariant="[ ! -e /world/recorded ]"),
     operate("uncordon c", "mark osd-out", invariant=STAYS_OUT),
-    operate("uncordon c", "mark osd-out osd-down recorded", invariant=STAYS_OUT),
+    operate("uncordon c", "mark osd-out osd-down recorded", invariant=STAYS_OUT, polls=True),
     operate("evacuate c", "mark down-c osd-out recorded", result="[ ! -e /world/recorded ]"),
     operate("uncordon c", "mark purged recorded", result="[ ! -e /world/recorded ]"),
     # The OSD of a failed disk does not answer.
