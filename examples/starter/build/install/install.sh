@@ -91,9 +91,11 @@ plan_before() { sh plan.sh --before "$1" || { current='' && exit 1; }; }
 # is_outdated RELEASE: whether the plan has announced and checked its upgrade. Sets $description.
 # shellcheck disable=SC2034 # Only the step of a chart reads it.
 is_outdated() {
-  description=$(cat "$AIC_PLAN/description-$1" 2>/dev/null) && return
-  echo "$1 is up to date."
-  return 1
+  if [ ! -e "$AIC_PLAN/description-$1" ]; then
+    echo "$1 is up to date."
+    return 1
+  fi
+  description=$(cat "$AIC_PLAN/description-$1") || exit
 }
 
 # step TITLE [CONDITION]: prints the progress, and fails if the step must be skipped.
