@@ -178,17 +178,18 @@ find_conflicts() {
     fields "$(key=$key table '$KEY == ENVIRON["key"]' "$work/to-share")"
     conflicts=${reason%%Please review*}
 
-    # replicas.sh takes this field from an autoscaler.
-    case $conflicts in *' 1 conflict'*.spec.replicas*) if is_taken_from_autoscaler; then continue; fi ;; esac
+    if is_taken_from_autoscaler; then continue; fi
     text="Somebody else has changed $title: ${conflicts#*: }"
     advice="Make the same change in the design, or overwrite it with --adopt $(short_key "$key")."
     if key=$key has applied '$KEY == ENVIRON["key"]'; then problem dry-run "$key" "$text" "$advice"; else note "$text $advice"; fi
   done <"$work/refused"
 }
 
+# Whether only the number of replicas conflicts, which replicas.sh takes from all of its managers.
 is_taken_from_autoscaler() {
   [ -e "$here/replicas.sh" ] && grep -Eq "^keep_autoscaler [^ ]* ${title%% *} $namespace $name none\$" "$here/replicas.sh" || return
-  case $conflicts in *'with "kubectl"'*) return 1 ;; esac
+  other_fields=$(printf '%s\n' "$conflicts" | sed 's/ \.spec\.replicas//g') || exit
+  case $other_fields in "$conflicts" | *' .'* | *'with "kubectl"'*) return 1 ;; esac
 }
 
 # Writes the table `edited`: the jobs that were submitted with other settings.
