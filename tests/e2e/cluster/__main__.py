@@ -41,14 +41,15 @@ ORDER = [
     "gateways",
     "workloads",
 ]
-# The control plane is 1.34, in which MutatingAdmissionPolicy is still in beta.
-BETA_POLICIES = (
-    "--feature-gates=MutatingAdmissionPolicy=true --runtime-config=admissionregistration.k8s.io/v1beta1=true"
+# The control plane is 1.34, in which MutatingAdmissionPolicy and image volumes are still in beta.
+BETA_FEATURES = (
+    "--feature-gates=MutatingAdmissionPolicy=true,ImageVolume=true "
+    "--runtime-config=admissionregistration.k8s.io/v1beta1=true"
 )
 
 
 def start(example=None, options="", manager=""):
-    control_plane.start(f"{BETA_POLICIES} {options}", manager)
+    control_plane.start(f"{BETA_FEATURES} {options}", manager)
     create([nodes.node_of(host) for host in gpu_records.hosts(Path("build"), example)])
     replace_program("awk", shutil.which("original-awk"))
 
@@ -75,7 +76,9 @@ def create_addon_pods():
 
 
 def needs_operator(spec):
-    return spec["schedulerName"] != "default-scheduler" or "resourceClaims" in spec
+    # HAMi's webhook gives such pods to its own scheduler.
+    shares_gpu = any("nvidia.com/gpumem" in it["resources"].get("limits", {}) for it in spec["containers"])
+    return spec["schedulerName"] != "default-scheduler" or "resourceClaims" in spec or shares_gpu
 
 
 def unscheduled():
@@ -140,8 +143,10 @@ def install():
     for path in directories:
         apply(path)
     assert wait(lambda: not unscheduled(), 90), unscheduled()[:3]
-    for queue in read_plan()["queues"][:1]:
-        check_access(queue)
+    # A bundle for an existing cluster leaves the users' rights to its owner.
+    if any(item["kind"] == "RoleBinding" for item in bundle):
+        for queue in read_plan()["queues"][:1]:
+            check_access(queue)
     return bundle
 
 

@@ -43,6 +43,8 @@ CASES = [
 
 def test():
     edits = [("memory = 32GiB", 'memory = 32GiB, env { "A" = "1", "B" = "2", "C" = "3" }')]
+    # Lower levels refuse the case with a host port.
+    edits.append(("kubernetes ", "pod_security = privileged, kubernetes "))
     directory = "build/kubernetes/workloads/notebook"
     build("workstations", edits)
     Path("base.yaml").write_text("\n---\n".join(map(json.dumps, objects(directory))))

@@ -33,6 +33,9 @@ def write(results):
 
 def use_record(host, node):
     host["labels"] |= node["labels"]
+    # MIG Manager sets this label. A record exists only if it could apply the layout.
+    if "nvidia.com/mig.config" in node["given"]:
+        host["labels"]["nvidia.com/mig.config.state"] = "success"
     for key in ("capacity", "allocatable"):
         others = {name: amount for name, amount in host[key].items() if not GPU_RESOURCE.match(name)}
         host[key] = others | node["resources"]
