@@ -170,7 +170,7 @@ def queues(page: Page, facts: Facts) -> Claims:
         if members and "GPUs that workloads request" in row:
             pods = [pod for own in members for pod in pods_of(facts.workloads.get(own, []))]
             total = sum(pod.count * facts.gpus(pod.spec) for pod in pods)
-            yield f"queue requests: {name}", numbers(row["GPUs that workloads request"])[0], total if pods else None
+            yield f"queue requests: {name}", sum(numbers(row["GPUs that workloads request"])), total if pods else None
 
     yield from quota_sums(page, rows)
 
