@@ -133,7 +133,8 @@ class Option:
 
     def growth(self) -> dict[str, str]:
         rooms = self.of.capacity["growth"]
-        hosts, at_least = min((room["more_hosts"], room["at_least"]) for room in rooms if room["kind"] != "racks")
+        limits = [(room["more_hosts"], room["at_least"]) for room in rooms if room["kind"] != "racks"]
+        hosts, at_least = ("Not checked", False) if any(more is None for more, _ in limits) else min(limits)
         racks = [room["more_hosts"] for room in rooms if (room["kind"], room["name"]) == ("racks", "train")]
         return {
             "Without recabling": f"{'at least ' * at_least}{hosts}",

@@ -112,9 +112,10 @@ def mistakes(quotation: Quotation) -> dict[str, tuple[str | bytes, str]]:
         "two price columns": (saved([[*row, row[-1]] for row in plain]), "several columns"),
         "Windows-1252": (with_price("12.50 €").encode("cp1252"), "not UTF-8"),
         "empty": ("", "add a column"),
+        "failed formula": (with_price("#REF!"), f"{last}the formula of this cell failed with #REF!"),
     } | {
         text: (with_price(text), f"{last}`{text}` is not a price")
-        for text in ["900/month", "-5", "(5.00)", "1.2E+05", "#REF!", "9" * 40]
+        for text in ["900/month", "-5", "(5.00)", "1.2E+05", "9" * 40]
     }
 
 

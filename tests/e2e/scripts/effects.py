@@ -32,6 +32,7 @@ TALOS = {
     r"machine\.baseRuntimeSpecOverrides": "Raises the limits",
     r"machine\.network": "Configures the planned ports",
     r"machine\.kubelet": "Installs, configures and starts Kubernetes",
+    r"cluster\.etcd": "Serves the metrics of etcd",
     r"customization\.extraKernelArgs": "Adds kernel arguments",
     r"customization\.systemExtensions|machine\.install": "Installs the operating system",
 }
@@ -302,7 +303,9 @@ def systems():
     audit = Audit()
     for distribution in DISTRIBUTIONS:
         for system in SYSTEMS:
-            check_variants(audit, distribution=distribution, os=system)
+            # Flatcar gets static addresses, so it cannot learn a name server from DHCP.
+            name_server = {"dns": "192.0.2.53"} if system == "flatcar" else {}
+            check_variants(audit, distribution=distribution, os=system, **name_server)
     audit.finish()
 
 

@@ -33,8 +33,13 @@ def running():
 
 
 def start():
-    command = yaml.safe_load(MANIFEST.read_text())["spec"]["containers"][0]["command"]
-    command = [word for word in command if not word.startswith(NEW_OPTIONS)]
+    container = yaml.safe_load(MANIFEST.read_text())["spec"]["containers"][0]
+    command = [word for word in container["command"] if not word.startswith(NEW_OPTIONS)]
+
+    # The kubelet expands the variables that the manifest defines.
+    for variable in container.get("env", []):
+        assert variable["valueFrom"]["fieldRef"]["fieldPath"] == "status.hostIP", variable
+        command = [word.replace(f"$({variable['name']})", os.environ["AIC_ADDRESS"]) for word in command]
     with open(HERE / "log", "a") as log:
         (HERE / "pid").write_text(str(subprocess.Popen(command, stdout=log, stderr=log).pid))
 
