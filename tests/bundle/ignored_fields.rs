@@ -204,10 +204,11 @@ fn is_exempt(design: &str, path: &str) -> bool {
 
 fn sweep(mut designs: Vec<(String, StringMap)>) {
     let mut dice = Dice::new(130);
+    let mut left = designs.len();
     if !is_nightly() {
         dice.shuffle(&mut designs);
         designs.retain(|(_, files)| files["cluster.aic"].len() < 4000);
-        designs.truncate(if is_whole() { 2 } else { 1 });
+        left = if is_whole() { 2 } else { 1 };
     }
 
     let (mut counts, mut ignored) = (BTreeMap::<_, usize>::new(), Vec::new());
@@ -231,6 +232,12 @@ fn sweep(mut designs: Vec<(String, StringMap)>) {
                 println!("{}", ignored.last().unwrap());
             }
             *counts.entry(verdict).or_default() += 1;
+        }
+
+        // A random design with errors does not count.
+        left -= 1;
+        if left == 0 {
+            break;
         }
     }
 
