@@ -22,7 +22,7 @@ use crate::support::base::{Diagnostic, Severity};
 pub struct Arguments {
     #[command(flatten)]
     sides: Sides,
-    /// List every changed field, even if the output is longer than one screen.
+    /// List every changed object and file, even if the output is longer than one screen.
     #[arg(long)]
     all: bool,
     /// Print Markdown for a pull request comment.
