@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use compact_str::CompactString;
 use rustc_hash::FxHashMap;
 
 use super::locked_flavors::LockedFlavors;
@@ -138,7 +139,7 @@ pub struct LockedDevice {
     /// port on the network `pairs`.
     pub addresses: BTreeMap<String, IpAddr>,
     /// The cables whose lower end is on this device, keyed by port.
-    pub cables: BTreeMap<String, Plug>,
+    pub cables: BTreeMap<CompactString, Plug>,
     /// The bond numbers of a host, keyed by fabric.
     pub bonds: BTreeMap<String, u32>,
     /// The number that identifies a leaf's pair.
@@ -149,17 +150,17 @@ pub struct LockedDevice {
     pub system: Option<u32>,
 }
 
-/// The upper end of a deployed cable.
+/// The upper end of a deployed cable. A lock file can have millions, so short names are inline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plug {
     /// The switch name.
-    pub device: String,
+    pub device: CompactString,
     /// The switch port.
-    pub port: String,
+    pub port: CompactString,
     /// The number on the cable's label.
     pub cable: u32,
     /// The medium and the length in centimetres, if known.
-    pub made: Option<(String, u32)>,
+    pub made: Option<(CompactString, u32)>,
     /// The lower of the link's two addresses, if the fabric is routed.
     pub pair: Option<IpAddr>,
 }

@@ -255,10 +255,11 @@ impl<'a> LockBuilder<'a> {
         self.switch(&row.b_device, (&row.b_rack, row.b_u), row.plane);
         let cable =
             row.label.rsplit('-').next().and_then(|number| number.parse().ok()).unwrap_or(0);
-        let made = Some((row.medium, (row.length_m * 100.0).round() as u32));
-        let plug = Plug { device: row.b_device, port: row.b_port, cable, made, pair: None };
+        let made = Some((row.medium.into(), (row.length_m * 100.0).round() as u32));
+        let (device, port) = (row.b_device.into(), row.b_port.into());
+        let plug = Plug { device, port, cable, made, pair: None };
         if let Some(device) = self.device_mut(&row.a_device) {
-            device.cables.insert(row.a_port, plug);
+            device.cables.insert(row.a_port.into(), plug);
         }
     }
 
@@ -283,7 +284,7 @@ impl<'a> LockBuilder<'a> {
             Some(network) => device.add_address(network.written_name(), row.address),
             None if row.interface == "lo" => device.loopback = Some(row.address),
             None if row.network.ends_with("-links") => {
-                device.cables.get_mut(&row.interface)?.pair = Some(row.address);
+                device.cables.get_mut(&*row.interface)?.pair = Some(row.address);
             }
             None => {}
         }
@@ -302,8 +303,8 @@ impl<'a> LockBuilder<'a> {
         }
         for device in self.devices.values_mut().filter(|device| !device.is_switch()) {
             for to in device.cables.values() {
-                let Some((fabric, bonds)) = bonds.get(&to.device) else { continue };
-                let Some(&number) = bonds.get(&to.port) else { continue };
+                let Some((fabric, bonds)) = bonds.get(&*to.device) else { continue };
+                let Some(&number) = bonds.get(&*to.port) else { continue };
 
                 // The bonds of further rails have higher numbers, which follow from their ports.
                 let lowest = device.bonds.entry(fabric.clone()).or_insert(number);

@@ -43,7 +43,7 @@ impl Differences {
 fn is_in_lock(change: &Move, lock: &Lock) -> bool {
     lock.get(&change.path).is_some_and(|device| match &change.value {
         Value::Address(key) => device.addresses.contains_key(key),
-        Value::Cable(port) => change.is_trunk() || device.cables.contains_key(port),
+        Value::Cable(port) => change.is_trunk() || device.cables.contains_key(&**port),
         _ => true,
     })
 }

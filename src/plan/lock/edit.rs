@@ -89,7 +89,7 @@ fn forget_lengths(lock: &mut Lock, moves: &[Move]) {
         device
             .cables
             .values_mut()
-            .filter(|to| is_placed || names.contains(&to.device))
+            .filter(|to| is_placed || names.contains(&*to.device))
             .for_each(|to| to.made = None);
     }
 }
@@ -113,7 +113,7 @@ fn forget(device: &mut LockedDevice, value: &Value) {
         Value::Name => device.name = None,
         Value::Place => (device.rack, device.unit) = (None, None),
         Value::Address(key) => _ = device.addresses.remove(key),
-        Value::Cable(port) | Value::Pair(port) => _ = device.cables.remove(port),
+        Value::Cable(port) | Value::Pair(port) => _ = device.cables.remove(&**port),
         Value::Loopback => device.loopback = None,
         Value::System => device.system = None,
     }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use compact_str::CompactString;
 use rustc_hash::FxHashMap;
 
 use crate::language::design::{Design, Lock, LockedDevice, Plug};
@@ -109,12 +110,12 @@ impl Entries<'_> {
         Arc::new(device)
     }
 
-    fn cable(&mut self, index: u32) -> (String, Plug) {
+    fn cable(&mut self, index: u32) -> (CompactString, Plug) {
         let link = &self.topology.links[index as usize];
         let (near, device, far) = self.names.of(link);
-        let made = Some((link.medium.as_str().to_owned(), link.centimetres));
-        let (device, port, pair) = (device.into_owned(), (*far).to_owned(), self.pair(index));
-        ((*near).to_owned(), Plug { device, port, cable: link.cable, made, pair })
+        let made = Some((link.medium.as_str().into(), link.centimetres));
+        let (device, port, pair) = (device.into(), (*far).into(), self.pair(index));
+        ((*near).into(), Plug { device, port, cable: link.cable, made, pair })
     }
 
     fn has_cable(&mut self, locked: &LockedDevice, index: u32) -> bool {

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
+use compact_str::CompactString;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 
 use super::conflicts::{self, IsDeclared};
@@ -262,7 +263,7 @@ fn is_path(token: &str) -> bool {
 
 fn read_pair(
     device: &mut LockedDevice,
-    cables: &mut Vec<(String, Plug)>,
+    cables: &mut Vec<(CompactString, Plug)>,
     token: &str,
     is_encoded: bool,
 ) -> Option<()> {
@@ -273,7 +274,7 @@ fn read_pair(
     let (key, value) = split_at_byte(token, b'=').filter(|(_, value)| !value.is_empty())?;
     let (key, value) = (decode(key)?, decode(value)?);
     let Some(port) = key.strip_prefix("to.") else { return set(device, &key, &value) };
-    cables.push((port.to_owned(), parse_plug(&value)?));
+    cables.push((port.into(), parse_plug(&value)?));
     Some(())
 }
 
@@ -343,11 +344,11 @@ fn parse_plug(value: &str) -> Option<Plug> {
         Some((cable, made)) => {
             let (medium, rest) = split_at_byte(made, b',')?;
             let length = split_at_byte(rest, b',').map_or(rest, |(length, _)| length);
-            (cable, Some((medium.to_owned(), centimetres(length)?)))
+            (cable, Some((medium.into(), centimetres(length)?)))
         }
     };
     let cable = cable.parse().ok()?;
-    Some(Plug { device: device.to_owned(), port: port.to_owned(), cable, made, pair })
+    Some(Plug { device: device.into(), port: port.into(), cable, made, pair })
 }
 
 /// Parses a length such as `2.5m` into centimetres.

@@ -141,7 +141,7 @@ fn locked_link_address(design: &Design, topology: &Topology, link: usize) -> Opt
     let link = &topology.links[link];
     let locked = design.lock.get(&topology.switches[link.a.switch()?].path)?;
     let [(_, port), _] = ends(design, topology, link);
-    locked.cables.get(&port)?.pair
+    locked.cables.get(&*port)?.pair
 }
 
 /// Keeps each `known` address that is in `range`. Other entries get the next address from `offsets`

@@ -173,13 +173,13 @@ impl Choice<'_> {
             return has("core") && shape.fat_tree().is_some();
         }
 
-        let switches = set_of(lock.switches(path).filter_map(|switch| switch.name.as_ref()));
+        let switches = set_of(lock.switches(path).filter_map(|switch| switch.name.as_deref()));
         let host = self
             .fabric
             .attach
             .iter()
             .find_map(|port| self.design.hosts[port.host].standing.as_ref());
-        let peers = host.iter().flat_map(|locked| locked.cables.values()).map(|plug| &plug.device);
+        let peers = host.iter().flat_map(|locked| locked.cables.values()).map(|plug| &*plug.device);
         let leaves = set_of(peers.filter(|name| switches.contains(name))).len() as i64;
 
         let has_rails = self.fabric.is_training()

@@ -167,7 +167,7 @@ impl Planner<'_> {
                 let lower = &part.switches[lower];
                 let plug = lock
                     .get(&lower.path)
-                    .and_then(|locked| locked.cables.get(&name_of(lower, near)));
+                    .and_then(|locked| locked.cables.get(&*name_of(lower, near)));
                 moves.trunks = moves.trunks.saturating_sub(plug.is_some_and(stays).into());
             } else if sizes.places.is_empty() {
                 // A plan from scratch does not know which host cables it has moved.

@@ -1,5 +1,6 @@
 //! Reconstructs a fabric's assigned and free switch ports from the lock file.
 
+use compact_str::CompactString;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::super::names::{host_port, management_interface, pdu_path};
@@ -26,7 +27,7 @@ pub fn plug<'a>(
 ) -> Option<&'a Plug> {
     match end {
         End::Host(port) => {
-            design.hosts[port.host].standing.as_ref()?.cables.get(&port_key(design, port, plane))
+            design.hosts[port.host].standing.as_ref()?.cables.get(&*port_key(design, port, plane))
         }
         End::SwitchManagement(id) => {
             let switch = &switches[id];
@@ -69,7 +70,7 @@ pub(super) fn find_plane(
         let End::Host(port) = port.end else { return plug(design, switches, port.end, first) };
         let host = &design.hosts[port.host];
         let key = keys.entry((host.system.id, port.device, port.port));
-        host.standing.as_ref()?.cables.get(key.or_insert_with(|| port_key(design, port, first)))
+        host.standing.as_ref()?.cables.get(&**key.or_insert_with(|| port_key(design, port, first)))
     };
     let fits = plane.take_all(&leaves, attached.ports.iter().map(|port| (plug_of(port), port)));
     plane.take_over(design, fabric, &leaves, attached);
@@ -279,7 +280,7 @@ impl Trunks {
             // The switches of a tier can have different models.
             let model = &switches[*id].model;
             let near_fit = Fit::new(model, fits.0.mode.rate);
-            let link = |(port, plug): (&String, &Plug)| {
+            let link = |(port, plug): (&CompactString, &Plug)| {
                 let other = *above.get(&*plug.device)?;
                 let near = slot_of(model, near_fit?, port)?;
                 let far_slot = slot_of(&switches[other].model, far_fits[&other]?, &plug.port)?;

@@ -157,9 +157,9 @@ impl<'a> Wirer<'a> {
         for pod in &self.sizes.pods {
             let pod_leaves = pod.leaves.iter().filter_map(|leaf| leaves.get(*leaf as usize));
             let cables = pod_leaves.flat_map(|(_, leaf)| leaf.cables.values());
-            let above: FxHashSet<Option<&String>> = cables.map(|plug| Some(&plug.device)).collect();
+            let above: FxHashSet<Option<&str>> = cables.map(|plug| Some(&*plug.device)).collect();
             let mut pod_spines =
-                left.extract_if(.., |(_, spine)| above.contains(&spine.name.as_ref()));
+                left.extract_if(.., |(_, spine)| above.contains(&spine.name.as_deref()));
             numbers.extend((0..pod.spines).map(|_| pod_spines.next().map(|(number, _)| number)));
         }
 

@@ -42,9 +42,9 @@ pub fn locked_rows(design: &Design, fabric: &Fabric) -> Vec<CableRow> {
 }
 
 fn rows_of(locked: &LockedDevice) -> impl Iterator<Item = CableRow> {
-    let end = |device: &String, port: &String| CableEnd {
-        device: device.clone(),
-        port: port.clone(),
+    let end = |device: &str, port: &str| CableEnd {
+        device: device.into(),
+        port: port.into(),
         place: None,
     };
     locked.cables.iter().filter_map(move |(port, to)| {
