@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
-use std::path::{Component, Path};
+use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
-use super::stage::{Staged, stage};
+use super::stage::{NewFolders, Staged, stage};
 use super::state::{State, back_up};
 use super::{Files, Part, conflicts};
 use crate::generate::Compilation;
@@ -150,12 +150,10 @@ fn replace_files<'a>(
     before_replace: impl FnOnce(&[&str]) -> Result<(), String>,
     warn: impl Fn(String),
 ) -> Result<BTreeMap<&'a str, Staged>, String> {
-    for folder in all_folders(files) {
-        let folder = dir.join(folder);
-        std::fs::create_dir_all(&folder).map_err(|e| path_error(&folder, &e))?;
-    }
+    let folder_error = |(folder, error): (PathBuf, io::Error)| path_error(&folder, &error);
+    let new_folders = NewFolders::create(dir, all_folders(files)).map_err(folder_error)?;
 
-    let mut staged = stage_all(dir, files, c)?;
+    let mut staged = stage_all(dir, files, &new_folders, c)?;
     let changed = Vec::from_iter(staged.keys().copied().filter(|path| staged[path].is_changed));
     let replaced = [&changed[..], previous.stale].concat();
     before_replace(&replaced)?;
@@ -165,6 +163,7 @@ fn replace_files<'a>(
         warn(warning);
     }
 
+    new_folders.persist(dir).map_err(folder_error)?;
     for (path, file) in &mut staged {
         let Some(temporary) = file.temporary.take() else { continue };
         let target = dir.join(path);
@@ -230,14 +229,15 @@ pub(super) fn is_inside(path: &str) -> bool {
         && Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
 }
 
-/// Removes the temporary files that a killed build left beside these files.
+/// Removes the temporary files and directories that a killed build left beside these files.
 fn remove_temporaries(dir: &Path, paths: &BTreeSet<String>) {
     let all = paths.iter().flat_map(|path| folders(path)).chain([""]).into_set();
     let entries = all.iter().flat_map(|folder| std::fs::read_dir(dir.join(folder))).flatten();
 
     for entry in entries.flatten() {
         if entry.file_name().to_string_lossy().ends_with(TEMPORARY_SUFFIX) {
-            let _ = std::fs::remove_file(entry.path());
+            let path = entry.path();
+            let _ = std::fs::remove_file(&path).or_else(|_| std::fs::remove_dir_all(&path));
         }
     }
 }
@@ -295,11 +295,16 @@ fn remove(dir: &Path, path: &str) -> std::io::Result<bool> {
 fn stage_all<'a>(
     dir: &Path,
     files: &'a Files,
+    new_folders: &NewFolders,
     c: &Compilation,
 ) -> Result<BTreeMap<&'a str, Staged>, String> {
     let staged = parallel::each(&super::slowest_first(files), 2, |(path, file)| {
         let target = dir.join(path);
-        Ok((*path, stage(&target, file, c).map_err(|e| path_error(&target, &e))?))
+        Ok((
+            *path,
+            stage(&target, new_folders.place_of(path), file, c)
+                .map_err(|e| path_error(&target, &e))?,
+        ))
     });
     staged.into_iter().collect()
 }
@@ -416,6 +421,7 @@ mod tests {
         let both = files(&[("a/run.sh", "1"), ("b.yaml", "2")]);
         write(dir.path(), &both, &empty_compilation()).unwrap();
         std::fs::write(dir.path().join("a/.run.sh.aic-new"), "ha").unwrap();
+        std::fs::create_dir_all(dir.path().join("a/.x7Qp2L.aic-new/b")).unwrap();
         std::fs::set_permissions(
             dir.path().join("a/run.sh"),
             std::fs::Permissions::from_mode(0o644),
@@ -427,10 +433,22 @@ mod tests {
     }
 
     #[test]
+    #[cfg(unix)]
+    fn new_directories_have_the_usual_mode() {
+        let dir = tempfile::tempdir().unwrap();
+        write(dir.path(), &files(&[("a/b/run.sh", "1")]), &empty_compilation()).unwrap();
+        std::fs::create_dir(dir.path().join("usual")).unwrap();
+
+        let mode = |path| dir.path().join(path).metadata().unwrap().permissions();
+        assert_eq!([mode("a"), mode("a/b")], [mode("usual"), mode("usual")]);
+        assert!(has_mode(&dir.path().join("a/b/run.sh")));
+    }
+
+    #[test]
     fn failed_file_leaves_the_previous_bundle_unchanged() {
         let (dir, c) = (tempfile::tempdir().unwrap(), empty_compilation());
         write(dir.path(), &files(&[("a", "1"), ("b", "1")]), &c).unwrap();
-        let mut next = files(&[("a", "2")]);
+        let mut next = files(&[("a", "2"), ("new/inner/c", "2")]);
         next.insert("b".into(), File::Stream(Box::new(|_, _| Err(io::Error::other("disk full")))));
         assert!(write(dir.path(), &next, &c).unwrap_err().ends_with("b: disk full"));
         assert_eq!(std::fs::read_to_string(dir.path().join("a")).unwrap(), "1");
