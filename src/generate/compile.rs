@@ -176,6 +176,7 @@ impl Compilation {
             switch_models: &[],
             whole: true,
             sees_all_pods: false,
+            flows: None,
         }
     }
 
@@ -430,6 +431,7 @@ impl Planned {
             switch_models: &switch_models,
             whole: is_complete,
             sees_all_pods: false,
+            flows: None,
         };
         report.extend(self.addons.diagnostics.iter().cloned());
         rules::collect(&context, &self.passed_rules, report)

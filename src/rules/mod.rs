@@ -52,7 +52,7 @@ mod workloads;
 
 use crate::support::base::names::capitalised;
 use std::collections::BTreeMap;
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use crate::k8s::manifests::Manifest;
 use crate::language::design::{
@@ -112,6 +112,8 @@ pub struct Context<'a> {
     pub whole: bool,
     /// Whether the rule needs no hardware, and so also sees the pods that no node can run.
     pub(crate) sees_all_pods: bool,
+    /// Where the rules of one run share the allowed connections.
+    pub(crate) flows: Option<&'a OnceLock<Arc<Flows>>>,
 }
 
 /// Rules check only valid declarations, because invalid declarations already have a diagnostic.
@@ -171,9 +173,10 @@ impl<'a> Context<'a> {
             || self.nodes.admission.quotas.has_empty_limit()
     }
 
-    /// Calculates the allowed connections.
-    fn flows(&self) -> Flows {
-        Flows::of(self.design, self.topology, self.manifests, None)
+    /// The allowed connections.
+    fn flows(&self) -> Arc<Flows> {
+        let calculate = || Arc::new(Flows::of(self.design, self.topology, self.manifests, None));
+        self.flows.map_or_else(calculate, |shared| shared.get_or_init(calculate).clone())
     }
 
     fn host(&self, id: HostId) -> &'a Host {
@@ -512,6 +515,8 @@ pub(crate) fn collect(context: &Context, passed: &[&str], report: &mut Report) -
     let has_design = context.has_design();
     let mut rules: Vec<&Rule> = all().filter(|rule| has_design || !rule.needs_design()).collect();
     rules.retain(|rule| !(rule.reads_only_plan && passed.contains(&rule.code)));
+    let flows = OnceLock::new();
+    let context = &Context { flows: Some(&flows), ..*context };
     let results = parts(&rules, parallel_threshold(context), |part| run_rules(part, context));
     results.into_iter().flatten().for_each(|diagnostic| report.push(diagnostic));
     rules.len()

@@ -107,8 +107,8 @@ impl Design {
     fn reaches_in(&self, namespace: &str) -> impl Iterator<Item = &Reaches> {
         self.queues
             .iter()
-            .filter(move |queue| queue.namespace == namespace)
-            .filter_map(|queue| queue.reaches.as_ref())
+            .filter(move |queue| queue.reaches.is_some() && queue.namespace == namespace)
+            .flat_map(|queue| &queue.reaches)
     }
 
     /// All `reaches` blocks that apply to a workload, starting with the workload's block.

@@ -17,7 +17,8 @@ fn check(cx: &Context, report: &mut Report) {
         return;
     }
 
-    let mut refused = cx.flows().refused;
+    let flows = cx.flows();
+    let mut refused = Vec::from_iter(&flows.refused);
     refused.dedup_by_key(|entrance| entrance.at);
     report.extend(refused.iter().filter_map(|entrance| diagnostic(cx, entrance)));
 }
