@@ -35,21 +35,18 @@ impl Node {
     /// Converts generated JSON. Each node gets the next offset of `cursor`, because rules tell
     /// nodes apart by their spans.
     pub(crate) fn from_json(json: &Json, cursor: &mut Span) -> Arc<Self> {
-        *cursor = Span { start: cursor.end, end: cursor.end + 1, ..*cursor };
-        let span = *cursor;
-
+        let span = advance(cursor);
         let value = match json {
             Json::String(text) => Value::Scalar(text.clone(), false),
             Json::Array(items) => {
                 Value::List(items.iter().map(|item| Self::from_json(item, cursor)).collect())
             }
             Json::Object(fields) => {
-                let mut entries = Vec::new();
+                let mut entries = Vec::with_capacity(fields.len());
                 for (key, value) in fields {
-                    entries.push((
-                        Self::from_json(&key.as_str().into(), cursor),
-                        Self::from_json(value, cursor),
-                    ));
+                    let key =
+                        Self { span: advance(cursor), value: Value::Scalar(key.clone(), false) };
+                    entries.push((Arc::new(key), Self::from_json(value, cursor)));
                 }
                 Value::Map(entries, false)
             }
@@ -69,6 +66,11 @@ impl Node {
         *budget = budget.checked_sub(self.as_str().len() + keys + 3)?;
         self.children().try_for_each(|child| child.charge_size(budget, depth + 1))
     }
+}
+
+fn advance(cursor: &mut Span) -> Span {
+    *cursor = Span { start: cursor.end, end: cursor.end + 1, ..*cursor };
+    *cursor
 }
 
 /// Parses an unquoted scalar as a boolean or number.
@@ -109,6 +111,12 @@ fn parse_number(text: &str) -> Option<Number> {
 mod tests {
     use crate::k8s::manifests::yaml::parse;
     use crate::support::base::FileId;
+
+    #[test]
+    fn only_an_unquoted_key_merges() {
+        let (read, _) = parse(FileId(0), r#"[{"<<": {a: 1}}, {<<: {a: 1}}]"#);
+        assert_eq!(read[0].json().to_string(), r#"[{"<<":{"a":1}},{"a":1}]"#);
+    }
 
     #[test]
     fn scalars_follow_yaml_1_1() {

@@ -73,6 +73,11 @@ impl Node {
         if let Value::Scalar(text, _) = &self.value { Some(text) } else { None }
     }
 
+    /// For kubectl, a quoted `"<<"` is an ordinary key.
+    fn is_merge_key(&self) -> bool {
+        matches!(&self.value, Value::Scalar(text, true) if text == "<<")
+    }
+
     /// The text at a path.
     pub fn text_at(&self, path: &[&str]) -> Option<&str> {
         self.at(path).and_then(|node| node.text())
@@ -197,7 +202,7 @@ impl Keys {
     /// Returns the entries, followed by those from `<<` merges. Merged mappings were flattened when
     /// they closed, so no entry is visited twice.
     fn merged(mut self) -> Vec<Entry> {
-        let merges = |(key, value): &mut Entry| key.text() == Some("<<") && value.text().is_none();
+        let merges = |(key, value): &mut Entry| key.is_merge_key() && value.text().is_none();
         for (_, merged) in self.entries.extract_if(.., merges).collect::<Vec<_>>() {
             match &merged.value {
                 Value::List(sources) => sources.iter().for_each(|source| self.merge(source)),
@@ -364,7 +369,7 @@ impl Tree {
             Some(Open::List(_, _, list)) => list.push(node),
             Some(Open::Map(_, _, _, keys, key)) => match key.take() {
                 Some(key) => {
-                    if !keys.insert((key.clone(), node)) && key.text() != Some("<<") {
+                    if !keys.insert((key.clone(), node)) && !key.is_merge_key() {
                         self.report_duplicate_key(&key);
                     }
                 }
