@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use serde_json::Value;
 
 use crate::generate::lower::object::Document;
 use crate::generate::lower::{Artifacts, Content};
+use crate::k8s::manifests::tree::{At as _, Tree as _};
 use crate::support::base::compact::IntoMap as _;
 use crate::support::base::{SourceMap, Span};
 
@@ -76,7 +76,7 @@ pub fn text(artifacts: &Artifacts, c: &crate::generate::Compilation) -> String {
 fn entries(documents: &[Document], sources: &SourceMap) -> Vec<Entry> {
     let mut entries: Vec<Entry> = Vec::new();
     for document in documents {
-        let object = name_of(&document.value);
+        let object = name_of(document);
         match entries.last_mut().filter(|last| last.is_same_array(&object, document)) {
             Some(last) => last.extend(&object),
             None => entries.push(Entry::new(object, document, sources)),
@@ -86,9 +86,8 @@ fn entries(documents: &[Document], sources: &SourceMap) -> Vec<Entry> {
 }
 
 /// Returns the kind and name, such as `Node train-0-h100-0`.
-fn name_of(value: &Value) -> String {
-    let kind = value["kind"].as_str().unwrap_or("");
-    let name = value["metadata"]["name"].as_str().unwrap_or("");
+fn name_of(Document { value, kind, .. }: &Document) -> String {
+    let name = value.at("metadata").string_of("name");
     format!("{kind} {name}").trim().to_owned()
 }
 

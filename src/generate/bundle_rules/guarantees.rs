@@ -7,7 +7,7 @@ use crate::generate::lower::Artifacts;
 use crate::generate::lower::object::Document;
 use crate::generate::lower::passes::patches::Change;
 use crate::k8s::manifests::kinds;
-use crate::k8s::manifests::tree::Tree as _;
+use crate::k8s::manifests::tree::{At as _, Tree as _};
 use crate::rules::guarantees::{self, Scope, Versions};
 use crate::support::base::Diagnostic;
 
@@ -20,7 +20,7 @@ pub(crate) fn examine(c: &Compilation, bundle: &Artifacts, changes: &[Change]) -
     let mut objects = BTreeMap::<_, Versions>::new();
     for directory in ["users/", "kubernetes/"] {
         for (_, document) in bundle.documents_under(directory) {
-            if document.value["kind"] != "Node" {
+            if document.kind != "Node" {
                 objects.entry(identity(document)).or_default().last = Some(document);
             }
         }
@@ -48,9 +48,9 @@ pub(crate) fn examine(c: &Compilation, bundle: &Artifacts, changes: &[Change]) -
     guarantees::check_objects(&c.context(), &by_scope)
 }
 
-fn identity(Document { value, .. }: &Document) -> [&str; 3] {
-    let metadata = &value["metadata"];
-    [metadata.string_of("namespace"), value.string_of("kind"), metadata.string_of("name")]
+fn identity(Document { value, kind, .. }: &Document) -> [&str; 3] {
+    let metadata = value.at("metadata");
+    [metadata.string_of("namespace"), kind, metadata.string_of("name")]
 }
 
 /// The user's objects that can lift a restriction of the network.
@@ -65,13 +65,7 @@ fn openings_in_manifests(c: &Compilation) -> Vec<Document> {
         let mut value = object.root.json();
         value["metadata"] = serde_json::json!({ "name": object.name, "namespace": object.home });
         let span = object.root.span_at("metadata.name");
-        documents.push(Document {
-            value,
-            source: String::new(),
-            span,
-            fields: Vec::new(),
-            reasons: Vec::new(),
-        });
+        documents.push(Document::of(value, String::new(), span));
     }
     documents
 }

@@ -7,11 +7,14 @@ mod siblings;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use compact_str::CompactString;
+
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
 use crate::generate::lower::kubernetes::{Input, QUEUE_LABEL, incomplete};
 use crate::generate::lower::object::ObjectBuilder;
 use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::tree::At as _;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Manifest, Object, Pods};
 use crate::language::design::{Component, Design, GpuVendor, Workload};
@@ -22,9 +25,9 @@ use crate::support::base::{Diagnostic, Severity, Span};
 /// Identifies an object. Cluster-scoped objects have no namespace.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Key {
-    kind: String,
-    namespace: Option<String>,
-    name: String,
+    kind: CompactString,
+    namespace: Option<CompactString>,
+    name: CompactString,
 }
 
 impl Key {
@@ -73,10 +76,9 @@ pub fn examine(c: &Compilation, artifacts: &Artifacts) -> Vec<Diagnostic> {
 }
 
 fn known_objects(c: &Compilation, artifacts: &Artifacts) -> KnownObjects {
-    let mut known = built_in_objects(&c.design);
-    for document in artifacts.files.values().flat_map(super::crds::documents) {
-        known.extend(bundle_object_key(&document.value));
-    }
+    let documents = artifacts.files.values().flat_map(super::crds::documents);
+    let mut known = set_of(documents.filter_map(|document| bundle_object_key(&document.value)));
+    known.extend(built_in_objects(&c.design));
     for class in c.addons.storage_classes() {
         known.insert(Key::new("StorageClass", None, class));
     }
@@ -179,15 +181,15 @@ fn knows_storage_classes(design: &Design) -> bool {
 /// Returns the key under which manifests can refer to a bundle object.
 fn bundle_object_key(object: &serde_json::Value) -> Option<Key> {
     // The operator creates the NetworkAttachmentDefinition in `networkNamespace`.
-    let metadata = &object["metadata"];
-    let namespace = object["spec"]["networkNamespace"].as_str().or(metadata["namespace"].as_str());
-    if let Some(name) = object["spec"]["channel"]["resourceClaimTemplate"]["name"].as_str() {
+    let (metadata, spec) = (object.at("metadata"), object.at("spec"));
+    let namespace = spec.at("networkNamespace").as_str().or(metadata.at("namespace").as_str());
+    if let Some(name) = spec.at("channel").at("resourceClaimTemplate").at("name").as_str() {
         return Some(Key::new("ResourceClaimTemplate", namespace, name));
     }
 
-    let kind = object["kind"].as_str().unwrap_or_default();
+    let kind = object.at("kind").as_str().unwrap_or_default();
     let kind = if NETWORK_KINDS.contains(&kind) { "NetworkAttachmentDefinition" } else { kind };
-    Some(Key::new(kind, namespace, metadata["name"].as_str()?))
+    Some(Key::new(kind, namespace, metadata.at("name").as_str()?))
 }
 
 /// Returns the keys of a user object and of the object that its operator creates from it.
@@ -424,6 +426,7 @@ fn suggestion(known: &KnownObjects, reference: &ObjectRef) -> String {
 fn candidate_names<'a>(known: &'a KnownObjects, reference: &ObjectRef) -> Vec<&'a str> {
     let ObjectRef { kind, namespace, .. } = reference;
     let after = known.range(Key::new(kind, namespace.as_deref(), "")..);
-    let alike = after.take_while(|key| key.kind == *kind && key.namespace == *namespace);
+    let alike = after
+        .take_while(|key| key.kind == *kind && key.namespace.as_deref() == namespace.as_deref());
     alike.take(50).map(|key| &*key.name).collect()
 }

@@ -134,6 +134,15 @@ pub(crate) fn is_namesake(object: &impl Tree) -> bool {
         && ALL.iter().any(|known| known.kind == kind && !known.groups.contains(&group))
 }
 
+/// Whether an object has no pod template, and names no other object than its namespace. These kinds
+/// are most of a bundle with many teams.
+pub(crate) fn states_only_rules(object: &impl Tree) -> bool {
+    let kind = object.string_of("kind");
+    [ROLE, NETWORK_POLICY, RESOURCE_QUOTA].iter().any(|known| {
+        known.kind == kind && known.groups.contains(&group_of(object.string_of("apiVersion")))
+    })
+}
+
 /// Whether an object is known to create no pods. An operator may create pods for any other kind.
 pub(crate) fn creates_no_pods(group: &str, kind: &str) -> bool {
     match group {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::pods::quantity;
 use super::yaml::{Node, Value};
 use crate::support::base::Span;
+use crate::support::base::text::split_at_byte;
 
 impl Node {
     /// The value for a key or index. A null counts as missing.
@@ -34,7 +35,7 @@ impl Node {
     }
 
     fn gather<'a>(&'a self, path: &str, out: &mut Vec<&'a Arc<Node>>) {
-        let (step, rest) = path.split_once('.').unwrap_or((path, ""));
+        let (step, rest) = split_at_byte(path, b'.').unwrap_or((path, ""));
         let take = |child: &'a Arc<Node>| {
             if rest.is_empty() { out.push(child) } else { child.gather(rest, out) }
         };
@@ -46,8 +47,14 @@ impl Node {
 
     /// The values of a key at any depth.
     pub fn everywhere<'a>(&'a self, key: &str) -> Vec<&'a Arc<Node>> {
-        let deeper = self.children().flat_map(|child| child.everywhere(key));
-        self.get(key).into_iter().chain(deeper).collect()
+        let mut found = Vec::new();
+        self.gather_everywhere(key, &mut found);
+        found
+    }
+
+    fn gather_everywhere<'a>(&'a self, key: &str, found: &mut Vec<&'a Arc<Node>>) {
+        found.extend(self.get(key));
+        self.children().for_each(|child| child.gather_everywhere(key, found));
     }
 
     /// Whether a value exists at the path.

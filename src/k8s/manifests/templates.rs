@@ -5,7 +5,9 @@ use super::tree::Tree;
 /// The pod templates of an object, at any depth. A Pod is its own template.
 pub(crate) fn all<T: Tree>(object: &T) -> Vec<&T> {
     let mut found = Vec::new();
-    collect(object, &mut found);
+    if !super::kinds::states_only_rules(object) {
+        collect(object, &mut found);
+    }
     found
 }
 
@@ -15,7 +17,7 @@ fn collect<'a, T: Tree>(tree: &'a T, found: &mut Vec<&'a T>) {
         return found.push(tree);
     }
 
-    tree.fields().for_each(|(_, value)| collect(value, found));
+    tree.fields().filter(|(key, _)| *key != "metadata").for_each(|(_, it)| collect(it, found));
     tree.items().for_each(|item| collect(item, found));
 }
 

@@ -1,12 +1,14 @@
 //! Converts typed objects to YAML documents that record their source declaration and field
 //! comments.
 
+use compact_str::CompactString;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::{ClusterResourceScope, Metadata, NamespaceResourceScope, Resource};
 use serde::Serialize;
 use serde_json::{Map, Value};
 
 use super::kinds::{Configuration, StringMap, string_map};
+use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::{self, Design};
 use crate::support::base::Span;
 
@@ -15,6 +17,8 @@ use crate::support::base::Span;
 pub struct Document {
     /// The object.
     pub value: Value,
+    /// The `kind` of `value`, which never changes. Passes skip objects by it, without reading them.
+    pub(crate) kind: CompactString,
     /// The path of the declaration, such as `pool.training`.
     pub source: String,
     /// The span of the declaration's header.
@@ -134,16 +138,21 @@ impl Document {
     }
 
     fn of_value(object: Value, [api, kind]: [&str; 2], source: String, span: Span) -> Self {
-        let mut value = Map::new();
-        value.insert("apiVersion".into(), api.into());
-        value.insert("kind".into(), kind.into());
-        if let Value::Object(mut rest) = object {
-            value.extend(
-                rest.shift_remove("metadata").map(|metadata| ("metadata".to_owned(), metadata)),
-            );
-            value.extend(rest);
+        let mut fields = if let Value::Object(fields) = object { fields } else { Map::new() };
+        if !fields.keys().take(3).eq(["apiVersion", "kind", "metadata"]) {
+            let mut rest = std::mem::take(&mut fields);
+            fields.insert("apiVersion".into(), api.into());
+            fields.insert("kind".into(), kind.into());
+            fields.extend(rest.shift_remove_entry("metadata"));
+            fields.extend(rest);
         }
-        Self { value: Value::Object(value), source, span, fields: Vec::new(), reasons: Vec::new() }
+        Self::of(Value::Object(fields), source, span)
+    }
+
+    /// Creates a document that has the fields in the given order.
+    pub(crate) fn of(value: Value, source: String, span: Span) -> Self {
+        let kind = value.string_of("kind").into();
+        Self { value, kind, source, span, fields: Vec::new(), reasons: Vec::new() }
     }
 
     /// Creates a document for a component configuration file.
@@ -153,13 +162,7 @@ impl Document {
 
     /// Creates a document that is not an API object, such as Helm values or netplan configuration.
     pub fn file(content: &impl Serialize, source: &str, span: Span) -> Self {
-        Self {
-            value: to_ordered_value(content),
-            source: source.to_owned(),
-            span,
-            fields: Vec::new(),
-            reasons: Vec::new(),
-        }
+        Self::of(to_ordered_value(content), source.to_owned(), span)
     }
 
     /// Adds a label.

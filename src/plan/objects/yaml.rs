@@ -1,27 +1,25 @@
 //! Serializes documents to YAML. kubectl reads YAML 1.1, so serde-saphyr quotes strings that YAML
 //! 1.1 would parse as booleans or numbers.
 
+use serde::ser::{Serialize, SerializeMap as _, Serializer};
 use serde_json::Value;
 
 use super::object::Document;
+use crate::k8s::manifests::tree::Tree as _;
 
 /// The prefix of placeholder keys that are later replaced by comments. No API uses such a key.
 const MARK: &str = "aic-reason-";
 
 /// Renders a document, with each reason as a comment above its field.
-pub fn document(document: &Document) -> String {
-    into_text(document.clone())
-}
-
-/// Like [`document`], without a copy.
-pub(crate) fn into_text(Document { value, reasons, .. }: Document) -> String {
+pub fn document(Document { value, reasons, .. }: &Document) -> String {
     let about = reasons.iter().filter(|(pointer, _)| pointer.is_empty());
     let about: String = about.map(|(_, reason)| comment(reason, "")).collect();
-    if reasons.iter().all(|(pointer, _)| pointer.is_empty()) {
-        about + &text(&value)
-    } else {
-        about + &replace_marks(&text(&marked(value, &reasons)), &reasons)
+
+    let marks = marks(value, reasons);
+    if marks.is_empty() {
+        return about + &text(value);
     }
+    about + &replace_marks(&text(&Marked { value, marks: &marks }), reasons)
 }
 
 /// Replaces placeholder keys with comments. If a placeholder starts a list element, its dash moves
@@ -49,14 +47,58 @@ fn replace_marks(text: &str, reasons: &[(String, String)]) -> String {
     out
 }
 
-/// Returns the document's value with a placeholder before each field that has a comment.
-fn marked(mut marked: Value, reasons: &[(String, String)]) -> Value {
-    for (i, (pointer, _)) in reasons.iter().enumerate() {
-        if !pointer.is_empty() {
-            mark(&mut marked, pointer, &format!("{MARK}{i}"));
+/// The place of a comment.
+struct Mark<'a> {
+    map: &'a Value,
+    /// The position of the field below the comment.
+    field: usize,
+    reason: usize,
+}
+
+/// The places of the reasons whose fields exist. The comment of a list element comes before that of
+/// its first field.
+fn marks<'a>(value: &'a Value, reasons: &[(String, String)]) -> Vec<Mark<'a>> {
+    let mut marks = Vec::new();
+    for (reason, (pointer, _)) in reasons.iter().enumerate() {
+        let Some((path, last)) = pointer.rsplit_once('/') else { continue };
+        let Some(parent) = path.split('/').skip(1).try_fold(value, child) else { continue };
+
+        if let Value::Object(map) = parent {
+            let key = last.replace("~1", "/");
+            let field = map.keys().position(|known| *known == key);
+            marks.extend(field.map(|field| Mark { map: parent, field, reason }));
+        } else if let Some(map) = child(parent, last) {
+            marks.insert(0, Mark { map, field: 0, reason });
         }
     }
-    marked
+    marks
+}
+
+/// A value with a placeholder before each field that has a comment.
+struct Marked<'a> {
+    value: &'a Value,
+    marks: &'a [Mark<'a>],
+}
+
+impl Serialize for Marked<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let inner = |value| Marked { value, marks: self.marks };
+        let fields = match self.value {
+            Value::Object(fields) => fields,
+            Value::Array(items) => return serializer.collect_seq(items.iter().map(inner)),
+            scalar => return scalar.serialize(serializer),
+        };
+
+        let marks = self.marks.iter().filter(|mark| std::ptr::eq(mark.map, self.value));
+        let mut map = serializer.serialize_map(Some(fields.len()))?;
+        for (field, (key, value)) in fields.iter().enumerate() {
+            for mark in marks.clone().filter(|mark| mark.field == field) {
+                map.serialize_entry(&format!("{MARK}{}", mark.reason), &())?;
+            }
+            map.serialize_entry(key, &inner(value))?;
+        }
+        map.end()
+    }
 }
 
 /// Returns the comment for a line that contains only a placeholder.
@@ -69,51 +111,19 @@ fn comment(reason: &str, indent: &str) -> String {
     reason.lines().map(|line| format!("{indent}# {line}\n")).collect()
 }
 
-/// Inserts a placeholder before the field at `pointer`, or as the first field of a list element.
-/// Returns false if the field does not exist.
-fn mark(value: &mut Value, pointer: &str, mark: &str) -> bool {
-    let path = &pointer[1..];
-    let (head, rest) = path.split_at(path.find('/').unwrap_or(path.len()));
-    let key = head.replace("~1", "/");
-
-    if rest.is_empty() {
-        return mark_here(value, &key, mark);
-    }
-    child_mut(value, &key).is_some_and(|inner| self::mark(inner, rest, mark))
-}
-
 /// Looks up a map field by key, or a list element by index or name.
-fn child_mut<'a>(value: &'a mut Value, key: &str) -> Option<&'a mut Value> {
-    match value {
-        Value::Object(map) => map.get_mut(key),
-        Value::Array(list) => {
-            let by_name = || list.iter().position(|element| element["name"] == key);
-            let index = key.parse().ok().or_else(by_name)?;
-            list.get_mut(index)
-        }
-        _ => None,
-    }
-}
+fn child<'a>(value: &'a Value, step: &str) -> Option<&'a Value> {
+    let key = step.replace("~1", "/");
+    let Value::Array(list) = value else { return value.field(&key) };
 
-fn mark_here(value: &mut Value, key: &str, mark: &str) -> bool {
-    let (map, index) = match value {
-        Value::Object(map) => {
-            let index = map.keys().position(|known| known == key);
-            (map, index)
-        }
-        list => match child_mut(list, key) {
-            Some(Value::Object(map)) => (map, Some(0)),
-            _ => return false,
-        },
-    };
-    if let Some(index) = index {
-        map.shift_insert(index, mark.to_owned(), Value::Null);
+    match key.parse::<usize>() {
+        Ok(index) => list.get(index),
+        Err(_) => list.iter().find(|element| element.string_of("name") == key),
     }
-    index.is_some()
 }
 
 /// Renders a value as YAML with a trailing newline.
-pub fn text(value: &impl serde::Serialize) -> String {
+pub fn text(value: &impl Serialize) -> String {
     // Long strings stay on one line. Multi-line strings become block scalars.
     let options = serde_saphyr::ser_options! { folded_wrap_chars: 1_000_000 };
     let mut out = serde_saphyr::to_string_with_options(value, options)
@@ -141,22 +151,16 @@ mod tests {
                 "scalar": 1, "text": "a\n- b\n", "empty": {}
             },
         });
-        let document = Document {
-            value,
-            source: "test".into(),
-            span: Default::default(),
-            fields: Vec::new(),
-            reasons: Vec::new(),
-        }
-        .because("", "two lines\nabove all")
-        .because("/spec/list", "the list")
-        .because("/spec/list/0", "the first element")
-        .because("/spec/list/second", "an element by name")
-        .because("/spec/list/second/inner", "a field that is not the first")
-        .because("/spec/list/second/inner/deep", "a list inside")
-        .because("/spec/scalar", "a number")
-        .because("/spec/text", "a block")
-        .because("/spec/empty", "nothing");
+        let document = Document::of(value, "test".into(), Default::default())
+            .because("", "two lines\nabove all")
+            .because("/spec/list", "the list")
+            .because("/spec/list/0", "the first element")
+            .because("/spec/list/second", "an element by name")
+            .because("/spec/list/second/inner", "a field that is not the first")
+            .because("/spec/list/second/inner/deep", "a list inside")
+            .because("/spec/scalar", "a number")
+            .because("/spec/text", "a block")
+            .because("/spec/empty", "nothing");
         insta::assert_snapshot!(super::document(&document), @r##"
         # two lines
         # above all

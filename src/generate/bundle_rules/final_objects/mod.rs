@@ -6,6 +6,7 @@
 mod selection;
 mod verdict;
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::mem::take;
 
@@ -13,6 +14,7 @@ use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
 use crate::generate::lower::object::Document;
 use crate::generate::lower::passes::patches::Change;
+use crate::k8s::manifests::kinds::states_only_rules;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Manifest, Object};
 use crate::language::design::GENERATED;
@@ -52,10 +54,13 @@ fn examine_selection(c: &mut Compilation, input: Input, selection: Selection) ->
 
     let changed = set_of(changes.iter().map(|change| Identity::of(&change.before)));
     let is_changed = |object: &Object| changed.contains(&Identity::of_object(object));
-    let [declared, applied] = [&selection.declared, &selection.applied].map(|all| {
-        Manifest::generated(&c.design, all.iter().map(|document| &document.value), &is_changed)
-    });
-    if selection.is_running {
+    let design = c.design.clone();
+    let read = |all: &[&Document]| {
+        Manifest::generated(&design, all.iter().map(|document| &document.value), &is_changed)
+    };
+    let (declared, applied) =
+        (LazyCell::new(|| read(&selection.declared)), read(&selection.applied));
+    if selection.is_running && changes.iter().any(may_change_pods) {
         c.nodes.patches = patched::shapes(&c.design, &c.nodes, &declared, &applied);
     }
 
@@ -94,6 +99,11 @@ fn examine_selection(c: &mut Compilation, input: Input, selection: Selection) ->
         }
     }
     all
+}
+
+/// Whether the pods of any object can have other requests or hosts after a change.
+fn may_change_pods(Change { before, .. }: &Change) -> bool {
+    !states_only_rules(&before.value) && !matches!(&*before.kind, "Namespace" | "RoleBinding")
 }
 
 fn has_warning_in_workload(c: &Compilation) -> bool {

@@ -7,7 +7,7 @@ use crate::generate::lower::Artifacts;
 use crate::generate::lower::artifacts::patch::is_applied;
 use crate::generate::lower::object::Document;
 use crate::generate::lower::passes::patches::Change;
-use crate::k8s::manifests::tree::Tree;
+use crate::k8s::manifests::tree::{At as _, Tree};
 use crate::k8s::manifests::{Object, kinds};
 use crate::support::base::compact::{IntoMap as _, map_of, set_of};
 use crate::support::base::{Diagnostic, Severity, Span};
@@ -22,14 +22,10 @@ pub(super) struct Identity<'a> {
 }
 
 impl<'a> Identity<'a> {
-    pub fn of(Document { value, .. }: &'a Document) -> Self {
-        let [name, namespace] = ["name", "namespace"].map(|key| value["metadata"].string_of(key));
-        Self {
-            name,
-            namespace,
-            kind: value.string_of("kind"),
-            group: kinds::group_of(value.string_of("apiVersion")),
-        }
+    pub fn of(Document { value, kind, .. }: &'a Document) -> Self {
+        let [name, namespace] =
+            ["name", "namespace"].map(|key| value.at("metadata").string_of(key));
+        Self { name, namespace, kind, group: kinds::group_of(value.string_of("apiVersion")) }
     }
 
     pub fn of_object(object: &'a Object) -> Self {
@@ -137,7 +133,8 @@ impl<'a> Selection<'a> {
             identity.kind == kinds::PRIORITY_CLASS.kind && !namespaces.is_empty()
         };
         applied.retain(|identity, _| {
-            namespaces.contains(identity.namespace)
+            // No rule compares a Role with its neighbors.
+            namespaces.contains(identity.namespace) && identity.kind != kinds::ROLE.kind
                 || is_read_by_pods(identity)
                 || originals.contains_key(identity)
         });

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::generate::Compilation;
 use crate::k8s::manifests::templates;
-use crate::k8s::manifests::tree::Tree as _;
+use crate::k8s::manifests::tree::{At as _, Tree as _};
 use crate::k8s::openapi::{Fault, table};
 use crate::language::design::Workload;
 use crate::plan::objects::merge;
@@ -52,21 +52,17 @@ const SCHEDULING_FIELDS: &[&str] = &[
 /// Whether the bundle applies a document to the cluster. The manifest rules check such objects.
 pub(crate) fn is_applied(path: &str, value: &Value) -> bool {
     BundlePath(path).is_under(Area::Kubernetes)
-        && [&value["apiVersion"], &value["kind"], &value["metadata"]["name"]]
+        && [value.at("apiVersion"), value.at("kind"), value.at("metadata").at("name")]
             .iter()
             .all(|field| field.is_string())
 }
 
 /// The names by which a target can select a document.
 pub(crate) fn names(path: &str, value: &Value) -> Vec<String> {
-    let mut names = Vec::new();
-    if let (Some(kind), Some(name)) = (value["kind"].as_str(), value["metadata"]["name"].as_str()) {
-        names.push(format!("{kind}/{name}"));
-        names.extend(
-            value["metadata"]["namespace"]
-                .as_str()
-                .map(|namespace| format!("{kind}/{namespace}/{name}")),
-        );
+    let (mut names, metadata) = (Vec::new(), value.at("metadata"));
+    if let (Some(kind), Some(name)) = (value.at("kind").as_str(), metadata.at("name").as_str()) {
+        names.push([kind, name].join("/"));
+        names.extend(metadata.at("namespace").as_str().map(|home| [kind, home, name].join("/")));
     }
     names.push(path.into());
     names

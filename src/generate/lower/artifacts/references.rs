@@ -8,7 +8,7 @@ use crate::generate::lower::object::Document;
 use crate::generate::lower::{Artifacts, Content};
 use crate::k8s::manifests::references::{self, Target};
 use crate::k8s::manifests::tree::{At as _, Tree};
-use crate::k8s::manifests::{bundled, selectors, templates};
+use crate::k8s::manifests::{bundled, kinds, selectors, templates};
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::compact::set_of;
 
@@ -73,6 +73,9 @@ pub(crate) fn required_by(object: &Value) -> BTreeSet<Reference<'_>> {
 
 /// The Secrets with which an object pulls images or serves TLS. Its pods start without them.
 pub(crate) fn side_secrets(object: &Value) -> BTreeSet<Reference<'_>> {
+    if kinds::states_only_rules(object) {
+        return BTreeSet::new();
+    }
     let mut names = Vec::new();
     for pod in templates::all(object) {
         names.extend(pod.find("spec.imagePullSecrets.*.name"));
@@ -109,6 +112,10 @@ fn find(object: &Value, with_optional: bool) -> BTreeSet<Reference<'_>> {
     let home = object.at("metadata").at("namespace").as_str();
     let mut found = set_of(home.map(|name| Reference { kind: "Namespace", namespace: None, name }));
 
+    if kinds::states_only_rules(object) {
+        return found;
+    }
+
     for Target { kind, namespace, name, is_optional } in references::find(object, home) {
         if with_optional || !is_optional {
             found.insert(Reference { kind, namespace, name: name.string() });
@@ -136,6 +143,13 @@ impl Artifacts {
             }
         }
         all
+    }
+
+    /// The generated objects of some kinds that the bundle applies to the cluster.
+    pub(crate) fn of_kinds(&self, kinds: &[&str]) -> Vec<&Value> {
+        let documents = self.documents_under("kubernetes/").into_iter();
+        let wanted = documents.filter(|(_, document)| kinds.contains(&&*document.kind));
+        wanted.map(|(_, document)| &document.value).collect()
     }
 
     /// The names of the objects of these kinds that any document refers to.

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::super::Artifacts;
 use super::olm;
 use crate::generate::Compilation;
-use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::Scheduler;
 use crate::plan::addons::Release;
 use crate::plan::addons::operators::{self, Wave};
@@ -212,5 +211,5 @@ fn awaited_crds(c: &Compilation, kinds: &BTreeSet<&str>) -> Vec<&'static str> {
 /// The object kinds in a directory.
 fn kinds(artifacts: &Artifacts, folder: Folder) -> BTreeSet<&str> {
     let documents = artifacts.documents_under(&format!("kubernetes/{folder}/"));
-    documents.iter().map(|(_, document)| document.value.string_of("kind")).into_set()
+    documents.iter().map(|(_, document)| &*document.kind).into_set()
 }

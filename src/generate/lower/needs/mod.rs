@@ -16,6 +16,7 @@ use super::Artifacts;
 use super::install::tsv;
 use crate::generate::Compilation;
 use crate::k8s::manifests::bundled::Object;
+use crate::k8s::manifests::tree::At as _;
 use secrets::Required;
 
 pub(crate) const PATH: &str = "install/needs.tsv";
@@ -179,8 +180,8 @@ fn applied_objects<'a>(artifacts: &'a Artifacts, copied: &'a [Object]) -> Vec<Ap
     let mut all = Vec::new();
     for prefix in ["kubernetes/", "install/olm/"] {
         for (file, document) in artifacts.documents_under(prefix) {
-            let is_object = document.value["metadata"]["name"].is_string();
-            if is_object && !file.starts_with("kubernetes/nodes/") {
+            let is_object = || document.value.at("metadata").at("name").is_string();
+            if !file.starts_with("kubernetes/nodes/") && is_object() {
                 all.push(Applied { file, value: &document.value, is_copied: false });
             }
         }

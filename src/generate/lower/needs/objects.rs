@@ -139,7 +139,7 @@ pub(super) fn missing(
             // Each gateway controller has fields of its own for these.
             Use::Certificate | Use::Login => {
                 // The check of a certificate's expiry starts without it.
-                let mut users = documents.iter().filter(|(_, it)| it.value["kind"] != "CronJob");
+                let mut users = documents.iter().filter(|(_, it)| it.kind != "CronJob");
                 users.any(|(_, document)| has_name(&document.value, &entry.name))
             }
             Use::Alertmanager | Use::Chart | Use::Storage(_) => true,
@@ -190,9 +190,8 @@ fn provided<'a>(artifacts: &'a Artifacts, applied: &[Applied<'a>]) -> Provided<'
     for object in applied.iter().map(|object| object.value).chain(of_platform) {
         names.extend(Reference::to(object).map(parts));
 
-        let namespace = object["metadata"].string_of("namespace");
         for (kind, name) in providers::created_by(object) {
-            names.insert([kind, namespace, name]);
+            names.insert([kind, object["metadata"].string_of("namespace"), name]);
         }
     }
     names

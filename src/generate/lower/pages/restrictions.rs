@@ -27,12 +27,15 @@ fn level_elsewhere(c: &Compilation) -> Option<PodSecurity> {
 /// The final objects that can restrict a namespace, by that namespace.
 type Restricting<'a> = BTreeMap<&'a str, Vec<&'a Value>>;
 
+const NAMESPACED: [&str; 4] =
+    ["NetworkPolicy", "CiliumNetworkPolicy", "ResourceQuota", "LocalQueue"];
+
 fn restricting<'a>(objects: impl Iterator<Item = &'a Value>) -> Restricting<'a> {
     let mut all = Restricting::new();
     for object in objects {
         let field = match object.string_of("kind") {
             "Namespace" => "name",
-            "NetworkPolicy" | "CiliumNetworkPolicy" | "ResourceQuota" | "LocalQueue" => "namespace",
+            kind if NAMESPACED.contains(&kind) => "namespace",
             _ => continue,
         };
         all.entry(object["metadata"].string_of(field)).or_default().push(object);
@@ -43,9 +46,11 @@ fn restricting<'a>(objects: impl Iterator<Item = &'a Value>) -> Restricting<'a> 
 /// The section of `users/README.md` or `install/README.md`.
 pub(super) fn section(bundle: &Bundle) -> String {
     let Bundle { c, artifacts, copied, settings, .. } = *bundle;
-    let documents = artifacts.documents_under("kubernetes/");
-    let generated = Vec::from_iter(documents.iter().map(|(_, document)| &document.value));
-    let objects = restricting(generated.iter().copied().chain(copied.iter().map(|it| &*it.value)));
+    let restricting_kinds = [&["Namespace"][..], &NAMESPACED].concat();
+    let restrictions = artifacts.of_kinds(&restricting_kinds).into_iter();
+    let generated =
+        artifacts.of_kinds(&["ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"]);
+    let objects = restricting(restrictions.chain(copied.iter().map(|it| &*it.value)));
     let has_policy = admission_policy(&generated, admission::NAME).is_some();
 
     let mut rows: Vec<(String, Vec<String>)> = Vec::new();

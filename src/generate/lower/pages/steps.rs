@@ -8,7 +8,6 @@ use crate::generate::Compilation;
 use crate::generate::lower::control_plane::Files;
 use crate::generate::lower::kubernetes::drained_at_once;
 use crate::generate::lower::{Artifacts, install};
-use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::{Capability, Component, Fabric};
 use crate::plan::topology::FabricPlan;
 use crate::support::base::names::some_of;
@@ -274,10 +273,7 @@ fn manual_steps(c: &Compilation, artifacts: &Artifacts) -> Vec<Step> {
 }
 
 fn has_kind(artifacts: &Artifacts, kind: &str) -> bool {
-    artifacts
-        .documents_under("kubernetes/")
-        .iter()
-        .any(|(_, document)| document.value.string_of("kind") == kind)
+    !artifacts.of_kinds(&[kind]).is_empty()
 }
 
 fn effects_of_policies(artifacts: &Artifacts) -> String {

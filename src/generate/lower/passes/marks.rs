@@ -6,6 +6,7 @@ use crate::generate::lower::artifacts::owner::{self, MARK};
 use crate::generate::lower::artifacts::protect::{KINDS, protect};
 use crate::generate::lower::object::Document;
 use crate::generate::lower::{Artifacts, Content};
+use crate::k8s::manifests::tree::At as _;
 use crate::language::design::Design;
 use crate::support::base::bundle_path::{Area, BundlePath, KUSTOMIZATION};
 
@@ -13,12 +14,7 @@ use crate::support::base::bundle_path::{Area, BundlePath, KUSTOMIZATION};
 pub(crate) fn protect_data(artifacts: &mut Artifacts) {
     for content in artifacts.files.values_mut() {
         let Content::Documents(documents) = content else { continue };
-        documents
-            .iter_mut()
-            .filter(|document| {
-                document.value["kind"].as_str().is_some_and(|kind| KINDS.contains(&kind))
-            })
-            .for_each(protect);
+        documents.iter_mut().filter(|document| KINDS.contains(&&*document.kind)).for_each(protect);
         documents.iter_mut().for_each(add_rook_finalizer);
     }
 }
@@ -26,7 +22,7 @@ pub(crate) fn protect_data(artifacts: &mut Artifacts) {
 /// Rook rewrites the spec of an object when it adds its finalizer. The next apply would revert
 /// that, and restart the OSDs. Source: rook, pkg/operator/ceph/controller/finalizer.go.
 fn add_rook_finalizer(document: &mut Document) {
-    let kind = document.value["kind"].as_str().unwrap_or_default();
+    let kind = &*document.kind;
     if ["CephCluster", "CephFilesystem", "CephBlockPool", "CephObjectStore"].contains(&kind) {
         let finalizer = format!("{}.ceph.rook.io", kind.to_lowercase());
         document.value["metadata"]["finalizers"] = serde_json::json!([finalizer]);
@@ -74,7 +70,7 @@ fn is_applied_with_kubectl(path: BundlePath) -> bool {
 }
 
 fn mark_object(object: &mut Value, owner: &str) {
-    if !object["kind"].is_string() || !object["metadata"]["name"].is_string() {
+    if !object.at("kind").is_string() || !object.at("metadata").at("name").is_string() {
         return;
     }
 

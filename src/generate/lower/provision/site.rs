@@ -10,6 +10,7 @@ use super::super::{Artifacts, Content};
 use crate::generate::Compilation;
 use crate::generate::lower::control_plane::address::VipFile;
 use crate::generate::lower::hosts::lnet;
+use crate::k8s::manifests::kinds::states_only_rules;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::{Pool, PoolId, Storage, StorageId, Vip};
 use crate::support::base::bundle_path::{Area, BundlePath};
@@ -123,7 +124,8 @@ fn documents<'a>(c: &'a Compilation, artifacts: &'a Artifacts) -> Vec<(String, &
         let is_applied =
             BundlePath(path).is_under(Area::Kubernetes) && !BundlePath(path).is_in(Folder::Nodes);
         if let (true, Content::Documents(documents)) = (is_applied, content) {
-            out.extend(documents.iter().map(|document| (path.clone(), &document.value)));
+            let objects = documents.iter().map(|document| &document.value);
+            out.extend(objects.filter(|it| !states_only_rules(*it)).map(|it| (path.clone(), it)));
         }
     }
     out
@@ -168,10 +170,11 @@ fn node_space(c: &Compilation, pool: &Pool, runtime: &str) -> Vec<Space> {
 fn claims(c: &Compilation, storage: &Storage, artifacts: &Artifacts) -> Vec<i128> {
     let (class, mut sizes) = (storage.class(None), Vec::new());
     let is_manifest = |path: &str| BundlePath(path).is_under(Area::Kubernetes);
-    for (_, document) in documents(c, artifacts)
-        .iter()
-        .filter(|(path, _)| storage.folder().is_some() && is_manifest(path))
-    {
+    if storage.folder().is_none() {
+        return sizes;
+    }
+
+    for (_, document) in documents(c, artifacts).iter().filter(|(path, _)| is_manifest(path)) {
         each_field(document, &mut |_, spec| {
             if spec.string_of("storageClassName") == class && spec["volumeName"].is_null() {
                 sizes.extend(bytes(&spec["resources"]["requests"]["storage"]));

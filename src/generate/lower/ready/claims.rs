@@ -16,14 +16,8 @@ pub(super) struct Claims<'a> {
 impl<'a> Claims<'a> {
     pub fn of(design: &'a Design, artifacts: &'a Artifacts) -> Self {
         let mut specs = BTreeMap::new();
-        for (_, document) in artifacts.documents_under("kubernetes/") {
-            let object = &document.value;
-            if object["kind"] == "PersistentVolumeClaim" {
-                specs.insert(
-                    (metadata(object, "namespace"), metadata(object, "name")),
-                    &object["spec"],
-                );
-            }
+        for claim in artifacts.of_kinds(&["PersistentVolumeClaim"]) {
+            specs.insert((metadata(claim, "namespace"), metadata(claim, "name")), &claim["spec"]);
         }
         Self { design, specs }
     }

@@ -12,6 +12,7 @@ use super::Artifacts;
 use crate::generate::Compilation;
 use crate::generate::lower::needs::secrets::{Required, Use};
 use crate::k8s::manifests::Object;
+use crate::k8s::manifests::tree::At as _;
 use crate::language::design::{
     Component, Design, Protocol, Route, StorageId, Workload, WorkloadKind,
 };
@@ -176,8 +177,8 @@ fn manifest_line(object: &Object) -> Option<String> {
 }
 
 fn object_line(claims: &Claims, object: &Value, required: &[Required]) -> Option<String> {
-    let group = object["apiVersion"].as_str()?.rsplit_once('/').map_or("", |(group, _)| group);
-    let (function, resource) = reader(group, object["kind"].as_str()?)?;
+    let group = object.at("apiVersion").as_str()?.rsplit_once('/').map_or("", |(group, _)| group);
+    let (function, resource) = reader(group, object.at("kind").as_str()?)?;
     let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
     let name = format!("{resource}/{}", object["metadata"]["name"].as_str()?);
 

@@ -16,10 +16,15 @@ use crate::k8s::manifests::kinds::is_default_class;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::{Pool, Queue, Volume};
 use crate::support::base::Table;
+use crate::support::base::compact::set_of;
 use crate::support::base::names::list_of;
 use quotas::QueueQuotas;
 
 const CLASS_LIMIT: &str = ".storageclass.storage.k8s.io/requests.storage";
+
+/// The kinds that have a setting, even if no patch changes them.
+const READ_KINDS: [&str; 5] =
+    ["StorageClass", "PersistentVolumeClaim", "ResourceQuota", "ClusterQueue", "Queue"];
 
 pub(crate) struct StorageClass {
     pub is_default: bool,
@@ -62,9 +67,11 @@ impl Settings {
         copied: &[Object],
         applied: &Applied,
     ) -> Self {
-        let documents = artifacts.documents_under("kubernetes/");
-        let generated = documents.iter().map(|(_, document)| &document.value);
-        let objects = Vec::from_iter(generated.chain(copied.iter().map(|object| &*object.value)));
+        let mut kinds = set_of(applied.changes.iter().map(|change| &*change.before.kind));
+        kinds.extend(READ_KINDS);
+        let generated = artifacts.of_kinds(&Vec::from_iter(kinds));
+        let objects = generated.iter().copied().chain(copied.iter().map(|object| &*object.value));
+        let objects = Vec::from_iter(objects);
 
         let patched = patched(&objects, applied, |before, after| before == after);
         let reconfigured = self::patched(&objects, applied, differs_only_in_metadata);
@@ -83,9 +90,9 @@ impl Settings {
             settings.read_storage(object);
         }
 
-        for (_, document) in &documents {
-            if settings.reconfigured.contains(&identity(&document.value)) {
-                settings.read_limits(&document.value);
+        for object in generated {
+            if settings.reconfigured.contains(&identity(object)) {
+                settings.read_limits(object);
             }
         }
         for object in copied {

@@ -1,5 +1,6 @@
 //! Derives what each namespace may use, from its queues and from the pods that the design declares.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
@@ -11,8 +12,10 @@ use crate::generate::lower::artifacts::patch;
 use crate::generate::lower::kubernetes::Input;
 use crate::generate::lower::kubernetes::scheduling::{gang_priority, priority_name};
 use crate::generate::lower::kubernetes::workloads::completed_objects;
+use crate::k8s::manifests::kinds::states_only_rules;
 use crate::k8s::manifests::security::CAPABILITIES;
 use crate::k8s::manifests::templates::{self, containers};
+use crate::k8s::manifests::tree::At as _;
 use crate::language::design::{Design, PodSecurity, Queue, Runtime};
 use crate::plan::nodes::privileges::{DevicePrivileges, IPC_LOCK};
 use crate::plan::nodes::queues::requests::priority;
@@ -61,7 +64,7 @@ impl Allowances {
 #[derive(Default)]
 struct Contents<'a> {
     queues: Vec<&'a Queue>,
-    pods: Vec<Value>,
+    pods: Vec<Cow<'a, Value>>,
     allowances: Allowances,
 }
 
@@ -85,15 +88,24 @@ pub fn all(input: &Input, artifacts: &Artifacts) -> BTreeMap<String, Allowances>
     namespaces.into_iter().map(|(name, contents)| (name, contents.finish(design))).into_map()
 }
 
-fn add_generated_pods(
+fn add_generated_pods<'a>(
     input: &Input,
-    artifacts: &Artifacts,
-    namespaces: &mut BTreeMap<String, Contents>,
+    artifacts: &'a Artifacts,
+    namespaces: &mut BTreeMap<String, Contents<'a>>,
 ) {
     for (path, document) in artifacts.documents_under("") {
-        let namespace = document.value["metadata"]["namespace"].as_str();
+        if states_only_rules(&document.value) {
+            continue;
+        }
+
+        let namespace = document.value.at("metadata").at("namespace").as_str();
         let Some(contents) = namespace.and_then(|name| namespaces.get_mut(name)) else { continue };
-        find_pods(&patch::preview(input.compilation, path, document), &mut contents.pods);
+        match patch::preview(input.compilation, path, document) {
+            Cow::Owned(patched) => find_pods(&patched, &mut contents.pods),
+            Cow::Borrowed(object) => {
+                contents.pods.extend(templates::all(object).into_iter().map(Cow::Borrowed))
+            }
+        }
     }
 }
 
@@ -119,8 +131,8 @@ pub(crate) fn added_by_patches(level: PodSecurity, [before, after]: [&Value; 2])
     added
 }
 
-fn find_pods(object: &Value, pods: &mut Vec<Value>) {
-    pods.extend(templates::all(object).into_iter().cloned());
+fn find_pods(object: &Value, pods: &mut Vec<Cow<Value>>) {
+    pods.extend(templates::all(object).into_iter().cloned().map(Cow::Owned));
 }
 
 fn add_declarations<'a>(input: &Input<'a>, namespaces: &mut BTreeMap<String, Contents<'a>>) {
@@ -159,7 +171,7 @@ fn add_declarations<'a>(input: &Input<'a>, namespaces: &mut BTreeMap<String, Con
                 let name = format!("system:serviceaccount:{}:{}", object.home, object.name);
                 contents.allowances.add("controllers", name);
             }
-            contents.pods.extend(object.pods.iter().map(|pods| pods.node.json()));
+            contents.pods.extend(object.pods.iter().map(|pods| Cow::Owned(pods.node.json())));
             find_pods(&object.root.json(), &mut contents.pods);
             contents.allowances.extend(RUNTIME_CLASSES, class.clone());
         }

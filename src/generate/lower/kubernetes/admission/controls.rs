@@ -3,6 +3,8 @@
 //! policy with the API server's own admission.
 
 use k8s_openapi::api::admissionregistration::v1::Validation;
+use std::borrow::Cow;
+
 use serde_json::{Value, json};
 
 use super::allowances::Allowances;
@@ -223,7 +225,7 @@ fn apparmor() -> Validation {
 }
 
 /// Allows what a declared pod uses beyond the level.
-pub fn add_exceptions(level: PodSecurity, pods: &[Value], allowances: &mut Allowances) {
+pub fn add_exceptions(level: PodSecurity, pods: &[Cow<Value>], allowances: &mut Allowances) {
     let fields = fields(level);
     for pod in pods {
         let spec = &pod["spec"];

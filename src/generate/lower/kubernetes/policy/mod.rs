@@ -18,9 +18,12 @@ pub fn lower(input: &Input, artifacts: &mut Artifacts) {
     );
 
     let claims = claims::Declared::find(input, artifacts);
+    let mut rights = rights::by_namespace(input);
     let mut claim_quotas = Vec::new();
     for (name, tenancy) in workload_namespaces(input) {
-        artifacts.objects(namespace_file("policy", &name), objects(input, &name, tenancy));
+        let mut objects = restrictions(input, &name, tenancy);
+        objects.extend(rights.remove(&*name).unwrap_or_default());
+        artifacts.objects(namespace_file("policy", &name), objects);
         claim_quotas.extend(claims.quota(input, &name, tenancy));
     }
 
@@ -28,8 +31,8 @@ pub fn lower(input: &Input, artifacts: &mut Artifacts) {
     artifacts.objects("kubernetes/namespaces/claims.policy.yaml", claim_quotas);
 }
 
-/// The NetworkPolicies, ResourceQuota and queue RBAC objects of a namespace.
-fn objects(input: &Input, namespace: &str, tenancy: Tenancy) -> Vec<Document> {
+/// The NetworkPolicies and ResourceQuotas of a namespace.
+fn restrictions(input: &Input, namespace: &str, tenancy: Tenancy) -> Vec<Document> {
     let mut objects = Vec::new();
     objects.extend(network::policies(input, namespace, tenancy));
 
@@ -42,11 +45,6 @@ fn objects(input: &Input, namespace: &str, tenancy: Tenancy) -> Vec<Document> {
         }
     } else if uses_queue && input.design().may_limit_namespace(namespace) {
         objects.extend(quota::quota(input, namespace, tenancy));
-    }
-
-    if input.design().adds(Addition::UserAccess) {
-        let queues = input.design().queues.iter().filter(|q| q.namespace == namespace);
-        objects.extend(queues.flat_map(|queue| rights::queue_rbac(input, queue)));
     }
     objects
 }

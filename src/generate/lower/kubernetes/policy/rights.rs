@@ -1,22 +1,38 @@
 //! Generates RBAC Roles and RoleBindings for each queue.
 
+use std::collections::BTreeMap;
+
 use k8s_openapi::api::rbac::v1::{PolicyRule, Role, RoleBinding, RoleRef, Subject};
 
 use super::super::super::kinds::{non_empty, strings};
 use super::super::super::object::Document;
 use super::super::Input;
 use super::super::admission::secrets;
-use crate::language::design::{Controller, Design, Queue, Scheduler, Workload};
+use crate::language::design::{Addition, Controller, Queue, Scheduler};
+use crate::support::base::Table;
 
 const RBAC: &str = "rbac.authorization.k8s.io";
 const ALL: &[&str] = &["get", "list", "watch", "create", "update", "patch", "delete"];
 const READ: &[&str] = &["get", "list", "watch"];
 
+/// The Roles and RoleBindings of all queues.
+pub(super) fn by_namespace<'a>(input: &Input<'a>) -> BTreeMap<&'a str, Vec<Document>> {
+    let (design, mut all) = (input.design(), BTreeMap::<_, Vec<_>>::new());
+    if !design.adds(Addition::UserAccess) {
+        return all;
+    }
+
+    for (queue, controllers) in design.queues.iter().zip(&controllers(input)) {
+        all.entry(&*queue.namespace).or_default().extend(queue_rbac(input, queue, controllers));
+    }
+    all
+}
+
 /// The user and admin Roles of a queue, bound to the groups `<queue>` and `<queue>-admins`.
-pub(super) fn queue_rbac(input: &Input, queue: &Queue) -> Vec<Document> {
+fn queue_rbac(input: &Input, queue: &Queue, controllers: &[Controller]) -> Vec<Document> {
     let (user, admin) = (format!("{}-user", queue.name), format!("{}-admin", queue.name));
     let access = SchedulerAccess::of(input.design().cluster.scheduler);
-    let users = user_rules(input, queue, &access);
+    let users = user_rules(input, queue, controllers, &access);
     let admins = admin_rules(&users, &access);
     vec![
         role(input, queue, &user, users).because(
@@ -61,9 +77,14 @@ fn rule(group: &str, resources: &[&str], verbs: &[&str]) -> PolicyRule {
     }
 }
 
-fn user_rules(input: &Input, queue: &Queue, access: &SchedulerAccess) -> Vec<PolicyRule> {
+fn user_rules(
+    input: &Input,
+    queue: &Queue,
+    controllers: &[Controller],
+    access: &SchedulerAccess,
+) -> Vec<PolicyRule> {
     let mut rules: Vec<PolicyRule> = Vec::new();
-    for controller in controllers(input, queue) {
+    for controller in controllers {
         let rule = rule(controller.group(), &[&controller.resource()], ALL);
         if !rules.contains(&rule) {
             rules.push(rule);
@@ -75,7 +96,7 @@ fn user_rules(input: &Input, queue: &Queue, access: &SchedulerAccess) -> Vec<Pol
         rule("", &["pods/exec", "pods/portforward"], &["get", "create"]),
         rule("", &["configmaps"], ALL),
     ]);
-    if controllers(input, queue).contains(&Controller::TrainJob) {
+    if controllers.contains(&Controller::TrainJob) {
         rules.push(rule(Controller::TrainJob.group(), &["trainingruntimes"], ALL));
     }
     if secrets::are_allowed(input, &queue.namespace) {
@@ -85,19 +106,14 @@ fn user_rules(input: &Input, queue: &Queue, access: &SchedulerAccess) -> Vec<Pol
     rules
 }
 
-/// The kinds that users can submit: Job, JobSet and the kinds of the queue's declared workloads.
-fn controllers(input: &Input, queue: &Queue) -> Vec<Controller> {
-    let workloads = input.design().workloads.iter().zip(&input.compilation.nodes.pods);
-    let queued = workloads.filter(|(w, _)| uses_queue(input.design(), w, queue));
-    let declared = queued
-        .flat_map(|(_, shapes)| shapes)
-        .map(|shape| shape.controller)
-        .filter(|controller| controller.is_queued());
-    [Controller::JobSet, Controller::Job].into_iter().chain(declared).collect()
-}
-
-fn uses_queue(design: &Design, workload: &Workload, queue: &Queue) -> bool {
-    workload.queue.is_some_and(|id| std::ptr::eq(&design.queues[id], queue))
+/// The kinds that users can submit: Job, JobSet and the kinds of each queue's declared workloads.
+fn controllers(input: &Input) -> Table<Queue, Vec<Controller>> {
+    let mut all = input.design().queues.map(|_| vec![Controller::JobSet, Controller::Job]);
+    for (workload, shapes) in input.design().workloads.iter().zip(&input.compilation.nodes.pods) {
+        let Some(queue) = workload.queue else { continue };
+        all[queue].extend(shapes.iter().map(|it| it.controller).filter(|it| it.is_queued()));
+    }
+    all
 }
 
 fn admin_rules(users: &[PolicyRule], access: &SchedulerAccess) -> Vec<PolicyRule> {

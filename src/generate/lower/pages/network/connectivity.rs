@@ -157,12 +157,9 @@ impl<'a> FinalObjects<'a> {
 
     fn of(artifacts: &'a Artifacts) -> Self {
         let mut all = BTreeMap::new();
-        for (_, document) in artifacts.documents_under("kubernetes/") {
-            let (kind, metadata) = (document.value.string_of("kind"), &document.value["metadata"]);
-            if kind == "Service" || Self::ROUTES.contains(&kind) {
-                let key = [kind, metadata.string_of("namespace"), metadata.string_of("name")];
-                all.insert(key, &document.value);
-            }
+        for object in artifacts.of_kinds(&[&["Service"][..], &Self::ROUTES].concat()) {
+            let (kind, metadata) = (object.string_of("kind"), &object["metadata"]);
+            all.insert([kind, metadata.string_of("namespace"), metadata.string_of("name")], object);
         }
         Self(all)
     }
