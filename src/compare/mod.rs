@@ -29,6 +29,8 @@ pub use impact::scope::Touched;
 use impact::{analyzer, disks, hand_over, host_networks};
 pub use losses::Loss;
 pub(crate) use losses::Topic;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use losses::has_facts;
 pub use reading::Side;
 pub use reading::plan::Plan;
 #[cfg(not(target_arch = "wasm32"))]

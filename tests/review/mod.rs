@@ -7,6 +7,7 @@ mod effects;
 pub mod field_sweep;
 mod forecasts;
 mod gate;
+mod generated_objects;
 pub mod git;
 mod host_networks;
 mod identity;

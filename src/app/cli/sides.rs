@@ -15,7 +15,7 @@ use super::lock::Site;
 use super::options::compile_revision;
 use crate::app::revision::Revision;
 use crate::compare::Comparison;
-use crate::compare::{Impact, Side};
+use crate::compare::{Impact, Side, has_facts};
 use crate::generate::bundle::saved::SavedBundle;
 use crate::generate::bundle::spool::Spool;
 use crate::generate::project::{self, Disk, Target};
@@ -220,8 +220,9 @@ pub fn build_side(
     target: Target,
     compilation: Compilation,
 ) -> Result<LoadedSide, String> {
-    let files = bundle::render(lower::lower(&compilation), &compilation);
-    let texts = Spool::new(&files, &compilation).map_err(|error| {
+    let artifacts = lower::lower(&compilation);
+    let (files, values) = bundle::render_and_keep(artifacts, &compilation, has_facts);
+    let texts = Spool::new(&files, values, &compilation).map_err(|error| {
         let directory = std::env::temp_dir();
         format!("cannot write a temporary file in {}: {error}", directory.display())
     })?;

@@ -30,6 +30,8 @@ mod upgrade;
 mod volumes;
 mod world;
 
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use world::has_facts;
 pub(super) use world::{descendants, read as read_objects};
 
 use super::{Change, Plan, Side};

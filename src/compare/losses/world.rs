@@ -181,13 +181,15 @@ impl<'a> World<'a> {
     }
 }
 
-/// The objects of both bundles. A file that has not changed is parsed once.
+/// Whether a comparison reads the objects of a file, even if it has not changed.
+pub(crate) fn has_facts(path: BundlePath) -> bool {
+    path.holds_objects() && path.folder().is_none_or(|folder| !WITHOUT_FACTS.contains(&folder))
+}
+
+/// The objects of both bundles. A file that has not changed is read once.
 pub fn read(sides: [&Side; 2]) -> Result<[Vec<Object>; 2], String> {
-    let has_facts = |path: &&String| {
-        let path = BundlePath(path);
-        path.holds_objects() && path.folder().is_none_or(|folder| !WITHOUT_FACTS.contains(&folder))
-    };
-    let paths = Vec::from_iter(sides[0].paths.union(&sides[1].paths).filter(has_facts));
+    let paths = sides[0].paths.union(&sides[1].paths);
+    let paths = Vec::from_iter(paths.filter(|path| has_facts(BundlePath(path))));
     let files = parallel::each(&paths, 16, |path| -> Result<_, String> {
         let (old, new) = (sides[0].source(path)?, sides[1].source(path)?);
         let before = old.objects()?;

@@ -68,12 +68,13 @@ impl Side<'_> {
     }
 
     pub(super) fn source<'p>(&self, path: &'p str) -> Result<bundled::Source<'p>, String> {
-        bundled::Source::load(&|path| self.try_read(path), path)
+        let source = bundled::Source::load(&|path| self.try_read(path), path)?;
+        Ok(source.with_documents(self.texts.documents(path)))
     }
 
     /// The objects of a file. It has none if it is invalid, which the comparison of files reports.
     pub(super) fn objects(&self, path: &str) -> Vec<bundled::Object> {
-        bundled::read(&|path| self.try_read(path), path).unwrap_or_default()
+        self.source(path).and_then(|source| source.objects()).unwrap_or_default()
     }
 
     /// Parses a JSON file. A missing file is treated as `{}`.

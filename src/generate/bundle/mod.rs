@@ -16,6 +16,9 @@ pub(crate) mod write;
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
+use std::sync::Arc;
+
+use serde_json::Value;
 
 use crate::generate::Compilation;
 use crate::generate::lower::object::Document;
@@ -53,10 +56,32 @@ pub type Files = BTreeMap<String, File>;
 /// Renders the bundle's files, including the provenance map. Strings are moved without copying, and
 /// large files are generated during writing.
 pub fn render(artifacts: Artifacts, c: &Compilation) -> Files {
+    render_and_keep(artifacts, c, |_| false).0
+}
+
+/// The documents of YAML files, by path.
+pub(crate) type Values = BTreeMap<String, Vec<Arc<Value>>>;
+
+/// Like [`render`], but also returns the documents of some files, so that no one has to parse them.
+pub(crate) fn render_and_keep(
+    artifacts: Artifacts,
+    c: &Compilation,
+    is_kept: fn(BundlePath) -> bool,
+) -> (Files, Values) {
     let map = map::text(&artifacts, c);
-    let contents = Vec::from_iter(artifacts.files);
-    let files = parallel::consume(contents, |(path, content)| (path, file(content)));
-    files.into_iter().chain([("aic.map.json".to_owned(), File::Text(map))]).into_map()
+    let rendered = parallel::consume(Vec::from_iter(artifacts.files), |(path, content)| {
+        let (file, values) = file(content, is_kept(BundlePath(&path)));
+        (path, file, values)
+    });
+
+    let (mut files, mut kept) = (vec![(local::MAP.to_owned(), File::Text(map))], Values::new());
+    for (path, file, values) in rendered {
+        if !values.is_empty() {
+            kept.insert(path.clone(), values);
+        }
+        files.push((path, file));
+    }
+    (files.into_iter().into_map(), kept)
 }
 
 /// Orders files for parallel generation. Streams take longest, so they must not start last.
@@ -68,11 +93,15 @@ fn slowest_first(files: &Files) -> Vec<(&str, &File)> {
     order
 }
 
-fn file(content: Content) -> File {
+fn file(content: Content, is_kept: bool) -> (File, Vec<Arc<Value>>) {
     match content {
-        Content::Text(text) => File::Text(text),
-        Content::Documents(documents) => File::Text(yaml_of(documents)),
-        Content::Stream(stream) => File::Stream(stream),
+        Content::Text(text) => (File::Text(text), Vec::new()),
+        Content::Stream(stream) => (File::Stream(stream), Vec::new()),
+        Content::Documents(documents) if is_kept => {
+            let text = parallel::each(&documents, BATCH, yaml::document).join("---\n");
+            (File::Text(text), documents.into_iter().map(|it| Arc::new(it.value)).collect())
+        }
+        Content::Documents(documents) => (File::Text(yaml_of(documents)), Vec::new()),
     }
 }
 
@@ -85,8 +114,9 @@ fn yaml_of(documents: Vec<Document>) -> String {
     let mut rest = documents.into_iter();
     let batches = Vec::from_iter((0..count).map(|_| Vec::from_iter(rest.by_ref().take(BATCH))));
 
-    let render =
-        |batch: Vec<Document>| Vec::from_iter(batch.into_iter().map(yaml::into_text)).join("---\n");
+    let render = |batch: Vec<Document>| {
+        Vec::from_iter(batch.into_iter().map(|document| yaml::document(&document))).join("---\n")
+    };
     parallel::consume(batches, render).join("---\n")
 }
 

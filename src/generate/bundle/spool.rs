@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tempfile::SpooledTempFile;
 
-use super::Files;
+use super::{Files, Values};
 use crate::generate::Compilation;
 use crate::support::base::{Sources, parallel};
 
@@ -17,12 +17,15 @@ const IN_MEMORY: usize = 4 << 20;
 
 type Store = Arc<Mutex<SpooledTempFile>>;
 
-/// The store and byte range of each file.
-pub struct Spool(BTreeMap<String, (Store, Range<u64>)>);
+pub struct Spool {
+    /// The store and byte range of each file.
+    places: BTreeMap<String, (Store, Range<u64>)>,
+    values: Values,
+}
 
 impl Spool {
     /// Generates all files in parallel. Each thread appends to a separate store.
-    pub fn new(files: &Files, c: &Compilation) -> io::Result<Self> {
+    pub fn new(files: &Files, values: Values, c: &Compilation) -> io::Result<Self> {
         // A container with a read-only file system has no temporary directory.
         let limit = if tempfile::tempfile().is_ok() { IN_MEMORY } else { usize::MAX };
         let idle: Mutex<Vec<Store>> = Mutex::default();
@@ -33,7 +36,7 @@ impl Spool {
             locked(&idle).push(store.clone());
             Ok(((*path).to_owned(), (store, range)))
         });
-        entries.into_iter().collect::<io::Result<_>>().map(Self)
+        Ok(Self { places: entries.into_iter().collect::<io::Result<_>>()?, values })
     }
 }
 
@@ -64,12 +67,16 @@ fn read_range(store: &Store, range: &Range<u64>) -> io::Result<String> {
 
 impl Sources for Spool {
     fn read(&self, path: &str) -> Option<String> {
-        let (store, range) = self.0.get(path)?;
+        let (store, range) = self.places.get(path)?;
         read_range(store, range).ok()
     }
 
+    fn documents(&self, path: &str) -> Option<&[Arc<serde_json::Value>]> {
+        self.values.get(path).map(Vec::as_slice)
+    }
+
     fn fault(&self, path: &str) -> Option<String> {
-        let (store, range) = self.0.get(path)?;
+        let (store, range) = self.places.get(path)?;
         let error = read_range(store, range).err()?;
         Some(format!("cannot read {path} from a temporary file: {error}"))
     }

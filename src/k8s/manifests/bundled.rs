@@ -59,12 +59,21 @@ pub(crate) fn read(files: Files<'_>, path: &str) -> Result<Vec<Object>, String> 
 }
 
 /// All that the objects of a file depend on. Equal sources need to be parsed only once.
-#[derive(PartialEq)]
 pub(crate) struct Source<'a> {
     path: &'a str,
     text: String,
+    /// What parsing the text gives, if that is known.
+    documents: Option<Vec<Arc<Value>>>,
     namespace: Option<String>,
     patches: Vec<Patch>,
+}
+
+impl PartialEq for Source<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        let Self { path, text, documents: _, namespace, patches } = self;
+        (path, text) == (&other.path, &other.text)
+            && (namespace, patches) == (&other.namespace, &other.patches)
+    }
 }
 
 #[derive(PartialEq)]
@@ -77,7 +86,7 @@ struct Patch {
 impl<'a> Source<'a> {
     pub fn load(files: Files<'_>, path: &'a str) -> Result<Self, String> {
         let text = files(path)?.unwrap_or_default();
-        let mut source = Self { path, text, namespace: None, patches: Vec::new() };
+        let mut source = Self { path, text, documents: None, namespace: None, patches: Vec::new() };
 
         // Only the kustomization of a user's manifest does more than list files.
         let place = BundlePath(path);
@@ -107,14 +116,30 @@ impl<'a> Source<'a> {
         Ok(source)
     }
 
+    pub fn with_documents(self, documents: Option<&[Arc<Value>]>) -> Self {
+        Self { documents: documents.map(<[_]>::to_vec), ..self }
+    }
+
+    fn written_objects(&self) -> Result<Vec<Object>, String> {
+        let Some(documents) = &self.documents else { return parse(self.path, &self.text) };
+
+        let file: Arc<str> = self.path.into();
+        let object = |(index, value)| Object { file: file.clone(), index, value, written_id: None };
+        Ok(documents.iter().cloned().enumerate().map(object).collect())
+    }
+
     pub fn objects(&self) -> Result<Vec<Object>, String> {
         // The file is itself a patch.
         if self.patches.iter().any(|patch| patch.path == self.path) {
             return Ok(Vec::new());
         }
 
-        let mut objects = parse(self.path, &self.text)?;
+        let mut objects = self.written_objects()?;
         objects.retain(|object| object.value.as_object().is_some_and(|all| !all.is_empty()));
+        if self.patches.is_empty() && self.namespace.is_none() {
+            return Ok(objects);
+        }
+
         let written = Vec::from_iter(objects.iter().filter_map(Object::id));
         for object in &mut objects {
             for patch in &self.patches {

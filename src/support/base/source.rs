@@ -233,6 +233,12 @@ pub trait Sources {
         None
     }
 
+    /// Returns the documents of a generated YAML file, if they are known without parsing it.
+    #[doc(hidden)]
+    fn documents(&self, _path: &str) -> Option<&[Arc<serde_json::Value>]> {
+        None
+    }
+
     /// Returns the files of a saved bundle that are no longer as `aic build` left them.
     #[doc(hidden)]
     fn altered(&self) -> Vec<String> {
