@@ -122,7 +122,7 @@ pub(crate) fn owners<'a>(design: &'a Design, manifests: &'a [Manifest]) -> Owner
 
 /// False for a user manifest that has all its objects in other namespaces.
 fn uses_own_namespace(design: &Design, manifests: &[Manifest], workload: WorkloadId) -> bool {
-    let Some(manifest) = manifests.iter().find(|manifest| manifest.workload == workload) else {
+    let Some(manifest) = Manifest::of(manifests, workload) else {
         return true;
     };
     let namespace = &design.workloads[workload].namespace;

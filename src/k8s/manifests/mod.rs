@@ -142,6 +142,11 @@ impl Manifest {
         });
         self.objects[..before].last().filter(|object| object.root.span.file == at.file)
     }
+
+    /// The manifest of a workload. A design's manifests are in the order of its workloads.
+    pub(crate) fn of(all: &[Self], workload: WorkloadId) -> Option<&Self> {
+        all.get(all.binary_search_by_key(&workload, |manifest| manifest.workload).ok()?)
+    }
 }
 
 /// A Kubernetes object in a manifest.

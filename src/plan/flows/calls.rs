@@ -13,7 +13,7 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use super::{
     Builder, NAME, Namespaces, PART_OF, Peer, Pods, Port, Reason, Server, Tenant, entrances,
 };
-use crate::k8s::manifests::{Object, kinds};
+use crate::k8s::manifests::{Manifest, Object, kinds};
 use crate::language::design::{
     Design, ServedPort, TrainingForm, Workload, WorkloadId, WorkloadWord,
 };
@@ -104,8 +104,7 @@ impl<'a> Builder<'a> {
 
     /// The ports of a manifest's pods are unknown, so their neighbors reach all of them.
     fn may_create_pods(&self, id: WorkloadId) -> bool {
-        let mut files = self.manifests.iter().filter(|manifest| manifest.workload == id);
-        files.any(|manifest| !manifest.creates_no_pods())
+        Manifest::of(self.manifests, id).is_some_and(|manifest| !manifest.creates_no_pods())
     }
 
     /// The users of a queue choose the labels of their pods, so no selector is safe there.
@@ -144,7 +143,7 @@ impl<'a> Builder<'a> {
     /// The pods that operators create for a manifest, which `reaches` opens on all ports.
     pub(super) fn operated_pods(&self, workload: WorkloadId) -> Vec<Peer> {
         let mut peers = Vec::new();
-        let manifests = self.manifests.iter().filter(|manifest| manifest.workload == workload);
+        let manifests = Manifest::of(self.manifests, workload).into_iter();
         for object in manifests
             .flat_map(|manifest| &manifest.objects)
             .filter(|object| entrances::is_operated(object))
@@ -241,7 +240,7 @@ impl<'a> Builder<'a> {
         let operator = Peer::from(Pods { namespaces, selector });
 
         for (id, workload) in self.workloads.clone() {
-            let manifests = self.manifests.iter().filter(|manifest| manifest.workload == id);
+            let manifests = Manifest::of(self.manifests, id).into_iter();
             let mut objects = manifests.flat_map(|manifest| &manifest.objects);
             let has_proxy = objects.clone().any(|object| object.is(kinds::RAY_SERVICE));
             let is_ray = workload.training().is_some_and(|job| job.form == TrainingForm::Rayjob)

@@ -138,7 +138,7 @@ impl Claims {
 
         for (id, workload) in design.workloads.with_ids().filter(|(_, workload)| workload.sound) {
             // The pods of a user manifest are in the order of its templates.
-            let manifest = manifests.iter().find(|manifest| manifest.workload == id);
+            let manifest = Manifest::of(manifests, id);
             let mut templates = manifest.into_iter().flat_map(Manifest::started);
             for (index, shape) in nodes.pods[id].iter().enumerate() {
                 let mut user =
