@@ -26,6 +26,7 @@ def series(plan, design, hostname, devices):
             1,
         )
         yield "kube_node_status_condition", {"node": node, "condition": "Ready", "status": "true"}, 1, 0
+        yield "kube_node_status_condition", {"node": node, "condition": "GPUFailed", "status": "true"}, 0, 1
         for resource, amount in host["allocatable"].items():
             if "/" in resource:
                 yield "kube_node_status_allocatable", {"node": node, "resource": sanitize(resource)}, amount, 0
@@ -59,6 +60,7 @@ def series(plan, design, hostname, devices):
             yield "kubelet_volume_stats_capacity_bytes", claim, 100, 100
     yield "kube_lease_renew_time", {"lease": "aic-backup"}, 25000, -25000
     yield "kube_lease_renew_time", {"lease": "aic-certificates-a"}, 40 * 86400, 20 * 86400
+    yield "certmanager_certificate_expiration_timestamp_seconds", {"name": "public"}, 40 * 86400, 20 * 86400
     yield "ceph_cluster_total_used_bytes", {}, 10, 99
     yield "ceph_cluster_total_bytes", {}, 100, 100
     yield "ceph_health_status", {"instance": "a"}, 0, 1
