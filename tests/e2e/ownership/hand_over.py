@@ -108,7 +108,7 @@ workload files_ui : service { namespace = "data", image = "example.com/ui:1", cp
     claims = {item["metadata"]["uid"] for item in api.items("v1", "PersistentVolumeClaim")}
     says(lab.uninstall(), "PersistentVolumeClaim data/data", "Others use its CRDs: LocalQueue default/theirs")
     assert {item["metadata"]["uid"] for item in api.items("v1", "PersistentVolumeClaim")} == claims
-    assert len(claims) == 2
+    assert len(claims) == 3, "the chart, the volume and the directory on NFS each have a PVC"
 
     assert exists("storageclass", "files")
     assert sorted(sh("helm", "list", "-Aq").split()) == ["csi-driver-nfs", "kube-prometheus-stack", "kueue"]
