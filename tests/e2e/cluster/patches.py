@@ -29,8 +29,8 @@ CASES = [
     pod(volumes=[{"name": "tmp", "emptyDir": {}}], tolerations=[{"operator": "Exists"}]),
     pod(securityContext={"$patch": "delete"}),
     ("Service", {"spec": {"ports": [{"port": 8888, "appProtocol": "http"}]}}),
-    ("HTTPRoute", {"$patch": "delete"}),
-    ("HTTPRoute", {"spec": {"hostnames": ["other.example.com"]}}),
+    ("Service", {"$patch": "delete"}),
+    ("HTTPRoute", {"spec": {"parentRefs": [{"name": "other"}]}}),
     (
         "Deployment",
         [
@@ -45,6 +45,8 @@ def test():
     edits = [("memory = 32GiB", 'memory = 32GiB, env { "A" = "1", "B" = "2", "C" = "3" }')]
     # Lower levels refuse the case with a host port.
     edits.append(("kubernetes ", "security { pod_security = privileged }, kubernetes "))
+    # Two cases leave a route without its Service or Gateway.
+    Path("aic.toml").write_text('[lint]\nwarn = ["AIC1604"]\n')
     directory = "build/kubernetes/workloads/notebook"
     build("workstations", edits)
     Path("base.yaml").write_text("\n---\n".join(map(json.dumps, objects(directory))))
