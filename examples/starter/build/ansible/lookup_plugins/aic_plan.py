@@ -104,7 +104,9 @@ def file_role(plan: Json, host: str, options: Json) -> str:
         return str(options["role"])
     if not facts["files"]:
         return "first" if host == plan["servers"][0] else "server"
-    join_files = {file["path"] for file in plan["files"] if "first" not in file["roles"]}
+    # Several pools can have a file at the same path, each for its own roles.
+    of_first = {file["path"] for file in plan["files"] if "first" in file["roles"]}
+    join_files = {file["path"] for file in plan["files"] if "server" in file["roles"]} - of_first
     return "server" if join_files & set(facts["files"]) else "first"
 
 
