@@ -59,7 +59,9 @@ def recreate(*kinds: str) -> None:
         assert old[kind].get("finalizers"), old
         edit(*EDITS[kind])
     for command in rollouts.plan():
-        sh("timeout", "60", "sh", "-c", command, cwd="build")
+        # Kueue runs without Helm here, so the plan cannot render its chart.
+        options = " --skip charts" if command.startswith("sh install/plan.sh") else ""
+        sh("timeout", "60", "sh", "-c", command + options, cwd="build")
 
     assert all(metadata(kind)["uid"] != old[kind]["uid"] for kind in kinds)
     assert wait(lambda: all(metadata(kind).get("finalizers") for kind in kinds))
