@@ -53,7 +53,9 @@ def api_answers():
 
 
 def install_template(name):
-    hosts = template(name)
+    # The lab's rails have no virtual functions, and preflight names this field.
+    edits = [("rdma : sriov", "rdma : sriov { write_firmware = true }")] if name == "training" else []
+    hosts = template(name, *edits)
     for host in hosts:
         host.enter_rail_macs()
 
