@@ -93,6 +93,11 @@ fn form_of(path: &Path) -> Form {
 /// The end of the name of each temporary file.
 pub(crate) const TEMPORARY_SUFFIX: &str = ".aic-new";
 
+/// Whether the name is that of a temporary file or directory.
+pub(crate) fn is_temporary(name: &str) -> bool {
+    name.starts_with('.') && name.ends_with(TEMPORARY_SUFFIX)
+}
+
 /// Creates a file with a unique name next to `target`. It is removed when it is dropped.
 pub(crate) fn create_temporary(target: &Path) -> io::Result<NamedTempFile> {
     // The library's own way to open the file would hide it from other users.

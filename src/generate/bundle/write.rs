@@ -14,7 +14,7 @@ use super::{Files, Part, conflicts};
 use crate::generate::Compilation;
 use crate::support::base::compact::IntoSet as _;
 use crate::support::base::parallel;
-use crate::support::disk::{TEMPORARY_SUFFIX, exchange};
+use crate::support::disk::{exchange, is_temporary};
 
 /// The index file, which lists the files that aic wrote.
 pub const INDEX: &str = ".aic-files";
@@ -235,7 +235,7 @@ fn remove_temporaries(dir: &Path, paths: &BTreeSet<String>) {
     let entries = all.iter().flat_map(|folder| std::fs::read_dir(dir.join(folder))).flatten();
 
     for entry in entries.flatten() {
-        if entry.file_name().to_string_lossy().ends_with(TEMPORARY_SUFFIX) {
+        if is_temporary(&entry.file_name().to_string_lossy()) {
             let path = entry.path();
             let _ = std::fs::remove_file(&path).or_else(|_| std::fs::remove_dir_all(&path));
         }
@@ -430,6 +430,10 @@ mod tests {
         assert_eq!(write(dir.path(), &both, &empty_compilation()).unwrap().changed, 1);
         assert!(has_mode(&dir.path().join("a/run.sh")));
         assert_eq!(std::fs::read_dir(dir.path().join("a")).unwrap().count(), 1);
+
+        std::fs::create_dir(dir.path().join("mine.aic-new")).unwrap();
+        write(dir.path(), &both, &empty_compilation()).unwrap();
+        assert!(dir.path().join("mine.aic-new").exists(), "a temporary name starts with a dot");
     }
 
     #[test]
