@@ -142,3 +142,48 @@ fn sriov_policies_select_a_label_that_stays() {
     let mut of_operator = all.iter().filter(|object| object["kind"].to_string().contains("Sriov"));
     assert!(of_operator.all(|object| !object.to_string().contains("gpu.product")));
 }
+
+const ZONED: &str = r#"use std
+cluster c { kubernetes = "1.34", existing = [kubernetes, gpu_operator, prometheus, cert_manager] }
+host node[2] : hgx_h100_8u { zone = "a" }
+pool gpus { hosts = node, selector = { "example.com/type" = "h100" } }
+queue team { gpus = 16 }
+"#;
+
+fn zone_needs(design: &str) -> Vec<String> {
+    let all = needs(&project(design)).into_iter();
+    all.filter(|need| need.contains("topology.kubernetes.io/zone")).collect()
+}
+
+#[test]
+fn a_scheduler_needs_the_zone_label_of_an_existing_cluster() {
+    for scheduler in ["kueue", "kai", "volcano"] {
+        let design =
+            ZONED.replace("cluster c {", &format!("cluster c {{ scheduler = {scheduler},"));
+        let need = "Nodes example.com/type=h100,topology.kubernetes.io/zone before";
+        assert_eq!(zone_needs(&design), [need], "{scheduler}");
+    }
+
+    let by_name = ZONED.replace(r#", selector = { "example.com/type" = "h100" }"#, "");
+    assert_eq!(zone_needs(&by_name), ["Nodes topology.kubernetes.io/zone before"]);
+}
+
+#[test]
+fn a_required_spread_needs_the_zone_label_of_an_existing_cluster() {
+    let service = r#"host other[2] : hgx_h100_8u { zone = "b" }
+workload web : service {
+  image = "nginx:1.27", pool = gpus, cpu = 1, memory = 1GiB, replicas = 2, place { spread = zone }
+}"#;
+    let design = ZONED.replace("queue team { gpus = 16 }", service);
+
+    assert_eq!(
+        zone_needs(&design.replace("hosts = node", "hosts = [node, other]")),
+        ["Nodes example.com/type=h100,topology.kubernetes.io/zone before"]
+    );
+}
+
+#[test]
+fn an_unused_zone_label_is_no_need() {
+    assert!(zone_needs(&ZONED.replace(r#" { zone = "a" }"#, "")).is_empty());
+    assert!(zone_needs(&ZONED.replace("queue team { gpus = 16 }", "")).is_empty());
+}

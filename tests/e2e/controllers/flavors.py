@@ -20,6 +20,7 @@ pool gpus { hosts = node, selector = { "example.com/old" = "true" } }
 queue team { gpus = 16 }
 """
 GPUS_PER_NODE = 8
+ZONE = "topology.kubernetes.io/zone"
 # Each edit changes an immutable field of the kind.
 EDITS = {
     "ResourceFlavor": ("example.com/old", "example.com/new"),
@@ -49,6 +50,13 @@ def fill_node(name: str, level: str = "kubernetes.io/hostname") -> set[str]:
     return set(admit(merged(page_job("team", name, GPUS_PER_NODE), {"spec": {"template": pod}})))
 
 
+def label_zone_as_the_plan_asks() -> None:
+    """The zone label of an existing cluster belongs to its owner."""
+    refusal = sh("sh", "-c", "sh install/plan.sh --skip charts 2>&1", cwd="build", codes=(1,))
+    assert ZONE in refusal, refusal
+    sh("kubectl", "label", "nodes", "--all", f"{ZONE}=a")
+
+
 def recreate(*kinds: str) -> None:
     install()
     free = {"node-0", "node-1"} - fill_node("before")
@@ -58,7 +66,11 @@ def recreate(*kinds: str) -> None:
     for kind in kinds:
         assert old[kind].get("finalizers"), old
         edit(*EDITS[kind])
-    for command in rollouts.plan():
+    commands = rollouts.plan()
+    if "Topology" in kinds:
+        label_zone_as_the_plan_asks()
+
+    for command in commands:
         # Kueue runs without Helm here, so the plan cannot render its chart.
         options = " --skip charts" if command.startswith("sh install/plan.sh") else ""
         sh("timeout", "60", "sh", "-c", command + options, cwd="build")
@@ -68,7 +80,7 @@ def recreate(*kinds: str) -> None:
     lab.settle()
     assert running() == pods
 
-    found = fill_node("after", "topology.kubernetes.io/zone") if "Topology" in kinds else fill_node("after")
+    found = fill_node("after", ZONE) if "Topology" in kinds else fill_node("after")
     assert found == free, f"the new job got {found}, but the free node is {free}"
 
 

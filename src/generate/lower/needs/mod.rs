@@ -5,6 +5,7 @@ mod components;
 pub(super) mod connectivity;
 pub(crate) mod existing;
 mod exports;
+mod levels;
 mod nodes;
 mod objects;
 mod outside;
@@ -113,6 +114,7 @@ impl Needs {
 
         let (mut list, required) = objects::missing(c, artifacts, &applied);
         list.extend(nodes::of_pods(c, artifacts, &applied));
+        list.extend(levels::of_schedulers(c, artifacts, &applied));
         list.extend(nodes::of_runtime_classes(c, &applied));
         list.extend(nodes::reach(c));
         list.extend(outside::all(c, programs));

@@ -18,8 +18,8 @@ use crate::support::base::k8s_quantity::quantity;
 use crate::support::base::names::list_of;
 use crate::support::versions;
 
-/// The values that each label of a node may have.
-type Labels = BTreeMap<String, BTreeSet<String>>;
+/// The values that each label of a node may have. Without values, any value will do.
+pub(super) type Labels = BTreeMap<String, BTreeSet<String>>;
 
 /// One need per distinct combination of labels and devices.
 pub(super) fn of_pods(c: &Compilation, artifacts: &Artifacts, applied: &[Applied]) -> Vec<Need> {
@@ -116,6 +116,9 @@ impl<'a> Supply<'a> {
                 _ => hosts = self.hosts_with(&bundle_labels),
             }
         }
+        for key in required_topology_keys(pod).filter(|key| !self.label_keys.contains(key)) {
+            wanted.entry(key.to_owned()).or_default();
+        }
         wanted.retain(|key, _| !(self.has_discovery && is_discovered_label(key)));
 
         let devices = self.devices(pod, &pools);
@@ -197,7 +200,17 @@ impl<'a> Supply<'a> {
     }
 }
 
-fn add_labels(labels: &mut Labels, more: &BTreeMap<String, String>) {
+/// The scheduler excludes a node that lacks one of these labels. The kubelet's own are left out.
+fn required_topology_keys(pod: &Value) -> impl Iterator<Item = &str> {
+    let spreads = pod["topologySpreadConstraints"].items();
+    let spreads = spreads.filter(|spread| spread["whenUnsatisfiable"] == "DoNotSchedule");
+    let terms = pod.find("affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.*");
+
+    let keys = spreads.chain(terms).map(|rule| rule.string_of("topologyKey"));
+    keys.filter(|key| !key.is_empty() && !key.starts_with("kubernetes.io/"))
+}
+
+pub(super) fn add_labels(labels: &mut Labels, more: &BTreeMap<String, String>) {
     for (key, value) in more {
         labels.insert(key.clone(), [value.clone()].into());
     }
@@ -209,6 +222,7 @@ fn selector_text(labels: &Labels) -> String {
     for (key, values) in labels {
         let values = Vec::from_iter(values.iter().map(String::as_str));
         terms.push(match values[..] {
+            [] => key.clone(),
             [value] => format!("{key}={value}"),
             _ => format!("{key} in ({})", values.join(",")),
         });
@@ -216,7 +230,7 @@ fn selector_text(labels: &Labels) -> String {
     terms.join(",")
 }
 
-fn node_need(labels: &Labels, hosts: &[&str], devices: &BTreeMap<String, i128>) -> Need {
+pub(super) fn node_need(labels: &Labels, hosts: &[&str], devices: &BTreeMap<String, i128>) -> Need {
     let name = selector_text(labels);
     let mut words = Vec::from_iter(devices.iter().map(|(name, count)| format!("{name}={count}")));
 
