@@ -66,6 +66,11 @@ fn bad_input_gives_one_error_and_no_bundle() {
             ("patch p { target = \"Deployment/notebok\", merge {} }", "`Deployment/notebook`"),
             ("patch p { target = \"Service/*\" }", "exactly one"),
             (
+                "patch p { target = \"Namespace/everyone\"\n\
+                merge { metadata { annotations { \"a b\" = \"x\" } } } }",
+                "`a b` is not a valid annotation key",
+            ),
+            (
                 "patch p { target = \"Service/*\", merge { spec { selector = 1 } } }",
                 "spec.selector",
             ),

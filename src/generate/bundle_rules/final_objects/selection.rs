@@ -101,7 +101,10 @@ impl<'a> Selection<'a> {
         let templates = templates(bundle);
         originals.retain(|identity, _| !templates.contains_key(identity));
 
-        let mut namespaces = set_of(originals.keys().map(|identity| identity.namespace));
+        let visible = originals.iter().filter(|(identity, before)| {
+            applied.get(*identity).is_none_or(|after| is_visible_to_neighbors(before, after))
+        });
+        let mut namespaces = set_of(visible.map(|(identity, _)| identity.namespace));
         let mut tenants = set_of(c.design.workloads.iter().map(|workload| &*workload.namespace));
         tenants.extend(c.design.queues.iter().map(|queue| &*queue.namespace));
         namespaces.extend(with_capabilities(c));
@@ -147,6 +150,12 @@ impl<'a> Selection<'a> {
             is_running: true,
         }
     }
+}
+
+/// Whether a change can matter to other objects. They see only the labels of a Namespace.
+fn is_visible_to_neighbors(before: &Document, after: &Document) -> bool {
+    before.kind != kinds::NAMESPACE.kind
+        || before.value.at("metadata").at("labels") != after.value.at("metadata").at("labels")
 }
 
 fn duplicate(Identity { kind, name, .. }: Identity, again: Span, generated: Span) -> Diagnostic {
