@@ -8,7 +8,7 @@ case ${0##*/}:$IMAGE in
   *:pause:*) [ $# = 0 ] || exit 0 ;;
   *crash*) echo 'the program has crashed' && exit 1 ;;
   *:pytorch-notebook:*) mkdir -p /home/jovyan/.local || exit; busybox httpd -p 8888 -h /www ;;
-  *silent* | kube-proxy:*) ;;
+  *silent* | kube-proxy:* | *:node-problem-detector:*) ;;
   *:kube-vip:*)
     ip link show "$vip_interface" || exit
     while sleep $(($$ % 3 + $(date +%s) % 3)); do

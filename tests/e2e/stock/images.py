@@ -80,6 +80,9 @@ def manifest(program, tag, directory):
     elif program == "etcd":
         files = {f"bin/{name}": (WORK / "tools/usr/bin" / name).read_bytes() for name in ("etcd", "etcdctl")}
         files.update({"usr/local/bin/etcd": ETCD_3_6} if tag.startswith("3.6.") else {})
+    elif program == "node-problem-detector":
+        # Its pod also runs `sh -c dmesg`, with options that BusyBox lacks.
+        files = dict.fromkeys([program, "usr/local/bin/sh"], (HERE / "container.sh").read_bytes())
     elif program in ("kube-apiserver", "kube-controller-manager", "kube-scheduler"):
         files = {f"bin/{program}": (directory / program).read_bytes()}
     layers = [base_layer()] + ([blob(archive(files, links), "layer.v1.tar")] if files else [])
