@@ -150,6 +150,11 @@ pool gpus { hosts = node, selector = { "example.com/type" = "h100" } }
 queue team { gpus = 16 }
 "#;
 
+const ZONED_JOB: &str = r#"workload job : training {
+  queue = team, image = "r.io/t:1", command = ["x"], nodes = 2, cpu = 8, memory = 8GiB
+  place { within = zone }
+}"#;
+
 fn zone_needs(design: &str) -> Vec<String> {
     let all = needs(&project(design)).into_iter();
     all.filter(|need| need.contains("topology.kubernetes.io/zone")).collect()
@@ -157,11 +162,14 @@ fn zone_needs(design: &str) -> Vec<String> {
 
 #[test]
 fn a_scheduler_needs_the_zone_label_of_an_existing_cluster() {
-    for scheduler in ["kueue", "kai", "volcano"] {
+    for (scheduler, label, due) in
+        [("kueue", "zone", "before"), ("kai", "zone", "later"), ("volcano", "zone=a", "later")]
+    {
         let design =
             ZONED.replace("cluster c {", &format!("cluster c {{ scheduler = {scheduler},"));
-        let need = "Nodes example.com/type=h100,topology.kubernetes.io/zone before";
-        assert_eq!(zone_needs(&design), [need], "{scheduler}");
+        let labels = format!("Nodes example.com/type=h100,topology.kubernetes.io/{label}");
+        assert_eq!(zone_needs(&design), [format!("{labels} {due}")], "{scheduler}");
+        assert_eq!(zone_needs(&(design + ZONED_JOB)), [format!("{labels} before")], "{scheduler}");
     }
 
     let by_name = ZONED.replace(r#", selector = { "example.com/type" = "h100" }"#, "");
@@ -186,4 +194,27 @@ workload web : service {
 fn an_unused_zone_label_is_no_need() {
     assert!(zone_needs(&ZONED.replace(r#" { zone = "a" }"#, "")).is_empty());
     assert!(zone_needs(&ZONED.replace("queue team { gpus = 16 }", "")).is_empty());
+}
+
+#[test]
+fn a_need_of_the_scheduler_follows_a_patch() {
+    let patched = |target: &str, operation: &str| {
+        format!("{ZONED}patch p {{ target = \"{target}/gpus\", json = [{{ {operation} }}] }}")
+    };
+
+    let renamed = r#"op = "replace", path = "/spec/levels/0/nodeLabel", value = "example.com/z""#;
+    let all = needs(&project(&patched("Topology", renamed)));
+    assert!(all.contains(&"Nodes example.com/type=h100,example.com/z before".into()), "{all:?}");
+
+    let unused = patched("ResourceFlavor", r#"op = "remove", path = "/spec/topologyName""#);
+    assert!(zone_needs(&unused).is_empty());
+}
+
+#[test]
+fn a_pool_that_scales_may_get_its_zone_label_later() {
+    let design = ZONED.replace("hosts = node", "hosts = node, nodes { min = 0, max = 4 }");
+    assert_eq!(
+        zone_needs(&(design + ZONED_JOB)),
+        ["Nodes example.com/type=h100,topology.kubernetes.io/zone later"]
+    );
 }

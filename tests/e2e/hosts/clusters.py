@@ -195,7 +195,7 @@ def reset():
     host = one_host()
     assert play("site.yml", "--check").changed and host.is_untouched()
     play("site.yml")
-    calls = operators.helm_calls()
+    releases = operators.helm_installations()
     assert play("site.yml").changed == 0
     host.run(f"mkdir -p {REPLICA}; echo data >{REPLICA}/volume.meta")
     host.run("cd /var/lib/longhorn; touch longhorn-disk.cfg; echo foreign >notes")
@@ -206,7 +206,7 @@ def reset():
     assert not api_answers() and host.run(f"cat {REPLICA}/volume.meta") == "data\n"
     operators.stop_gateways()
     play("site.yml").says("port http of web: http://10.10.0.6")
-    assert operators.helm_calls() == calls * 2
+    assert releases and operators.helm_installations() == releases * 2, operators.helm_calls()
     play("reset.yml", "-e", "aic_confirm=three", "-e", "aic_erase_data=true").says("was deleted")
     assert host.run("grep -r '' /var/lib/longhorn") == "/var/lib/longhorn/notes:foreign\n"
 

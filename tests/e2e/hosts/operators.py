@@ -95,6 +95,11 @@ def helm_calls():
     return (RUN / "helm.log").read_text().splitlines() if (RUN / "helm.log").exists() else []
 
 
+def helm_installations():
+    """The other calls only read, and have the names of temporary files."""
+    return [call for call in helm_calls() if call.startswith("upgrade --install")]
+
+
 def api(path, method="GET", body=None):
     config = load(next((HOME / ".kube").glob("aic-*.yaml")).read_text())[0]
     identity = RUN / f"identity{threading.get_ident()}"

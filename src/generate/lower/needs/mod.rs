@@ -5,7 +5,7 @@ mod components;
 pub(super) mod connectivity;
 pub(crate) mod existing;
 mod exports;
-mod levels;
+mod groupings;
 mod nodes;
 mod objects;
 mod outside;
@@ -113,8 +113,7 @@ impl Needs {
         let applied = applied_objects(artifacts, copied);
 
         let (mut list, required) = objects::missing(c, artifacts, &applied);
-        list.extend(nodes::of_pods(c, artifacts, &applied));
-        list.extend(levels::of_schedulers(c, artifacts, &applied));
+        list.extend(nodes::of_placement(c, artifacts, &applied));
         list.extend(nodes::of_runtime_classes(c, &applied));
         list.extend(nodes::reach(c));
         list.extend(outside::all(c, programs));

@@ -1,10 +1,11 @@
-//! What the final pods need from nodes that the bundle does not set up.
+//! What the final pods and schedulers need from nodes that the bundle does not set up.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
 use super::super::Artifacts;
+use super::groupings::{Grouping, groupings};
 use super::{Applied, Due, Need};
 use crate::generate::Compilation;
 use crate::k8s::manifests::templates;
@@ -19,16 +20,29 @@ use crate::support::base::names::list_of;
 use crate::support::versions;
 
 /// The values that each label of a node may have. Without values, any value will do.
-pub(super) type Labels = BTreeMap<String, BTreeSet<String>>;
+type Labels = BTreeMap<String, BTreeSet<String>>;
 
-/// One need per distinct combination of labels and devices.
-pub(super) fn of_pods(c: &Compilation, artifacts: &Artifacts, applied: &[Applied]) -> Vec<Need> {
+/// The needs of pods and schedulers, one per distinct combination of labels and devices.
+pub(super) fn of_placement(
+    c: &Compilation,
+    artifacts: &Artifacts,
+    applied: &[Applied],
+) -> Vec<Need> {
     if c.design.cluster.supplier(Component::Kubernetes).is_bundle() {
         return Vec::new();
     }
 
     let supply = Supply::new(c, artifacts, applied);
     let mut needs = BTreeMap::<[String; 2], Need>::new();
+    let mut add = |need: Need, user: &Applied| {
+        let (key, due) = ([need.name.clone(), need.value.clone()], need.due);
+        let known = needs.entry(key).or_insert(need);
+        known.users.insert(user.key());
+        if due == Due::Before {
+            known.due = due;
+        }
+    };
+
     for object in applied {
         let has_pods = object.value["kind"] != "DaemonSet" && object.value["spec"]["replicas"] != 0;
         if !has_pods || !BundlePath(object.file).is_in(Folder::Workloads) {
@@ -36,10 +50,15 @@ pub(super) fn of_pods(c: &Compilation, artifacts: &Artifacts, applied: &[Applied
         }
 
         for template in templates::all(object.value) {
-            if let Some(need) = supply.needs_of(&template["spec"]) {
-                let key = [need.name.clone(), need.value.clone()];
-                needs.entry(key).or_insert(need).users.insert(object.key());
+            if let Some(need) = supply.needs_of_pod(&template["spec"]) {
+                add(need, object);
             }
+        }
+    }
+
+    for grouping in groupings(&c.design, applied) {
+        if let Some(need) = supply.needs_of_grouping(&grouping) {
+            add(need, grouping.object);
         }
     }
     needs.into_values().collect()
@@ -96,36 +115,84 @@ impl<'a> Supply<'a> {
         }
     }
 
-    /// Returns nothing if any node will do, or if an autoscaler adds the nodes.
-    fn needs_of(&self, pod: &Value) -> Option<Need> {
-        let design = &self.c.design;
-        let mut wanted = self.wanted_labels(pod);
+    /// Returns nothing if any node will do, or if an autoscaler adds nodes that fit.
+    fn needs_of_pod(&self, pod: &Value) -> Option<Need> {
+        let wanted = self.wanted_labels(pod);
         let pools = self.pools_with(&wanted);
-        if pools.iter().any(|pool| design.scales(pool)) {
+        let keys = self.unset(required_topology_keys(pod), &pools);
+        if keys.is_empty() && self.scales(&pools) {
+            return None;
+        }
+        self.need(wanted, &keys, &self.devices(pod, &pools), &pools)
+    }
+
+    /// Returns nothing if the bundle sets the labels of all levels.
+    fn needs_of_grouping(&self, grouping: &Grouping) -> Option<Need> {
+        let mut wanted = Labels::new();
+        add_labels(&mut wanted, &grouping.selector);
+        let pools = self.pools_with(&wanted);
+        let keys = self.unset(grouping.keys.iter().copied(), &pools);
+        if keys.is_empty() {
             return None;
         }
 
+        let mut need = self.need(wanted, &keys, &BTreeMap::new(), &pools)?;
+        let keys = Vec::from_iter(keys.iter().map(|key| format!("`{key}`")));
+        need.advice += &format!(
+            ". To place jobs by topology, the scheduler reads {} on each such node",
+            list_of(&keys, "and")
+        );
+        if !grouping.is_required {
+            need.due = Due::Later;
+        }
+        Some(need)
+    }
+
+    fn scales(&self, pools: &[&Pool]) -> bool {
+        pools.iter().any(|pool| self.c.design.scales(pool))
+    }
+
+    /// Of some label keys, those that neither the kubelet nor `apply.sh` sets in the pools.
+    fn unset<'k>(&self, keys: impl Iterator<Item = &'k str>, pools: &[&Pool]) -> Vec<&'k str> {
+        let is_set = |key: &str| {
+            let hosts = pools.iter().flat_map(|pool| &pool.hosts);
+            let mut nodes = hosts.filter_map(|id| self.labels.get(&*self.c.design.hosts[*id].name));
+            key.starts_with("kubernetes.io/") || nodes.any(|labels| labels[key].is_string())
+        };
+        keys.filter(|key| !key.is_empty() && !is_set(key)).collect()
+    }
+
+    /// A node with the wanted labels and the devices. The labels of `keys` may have any value.
+    fn need(
+        &self,
+        mut wanted: Labels,
+        keys: &[&str],
+        devices: &BTreeMap<String, i128>,
+        pools: &[&Pool],
+    ) -> Option<Need> {
         // The nodes do not have the bundle's labels yet, so their hosts stand for these.
         let bundle_labels =
             Labels::from_iter(wanted.extract_if(.., |key, _| self.label_keys.contains(&**key)));
         let mut hosts = Vec::new();
         if !bundle_labels.is_empty() {
-            match &pools[..] {
+            match pools {
                 [pool] if !pool.selector.is_empty() => add_labels(&mut wanted, &pool.selector),
                 _ if pools.iter().any(|pool| !pool.selector.is_empty()) => {}
                 _ => hosts = self.hosts_with(&bundle_labels),
             }
         }
-        for key in required_topology_keys(pod).filter(|key| !self.label_keys.contains(key)) {
-            wanted.entry(key.to_owned()).or_default();
+        for key in keys {
+            wanted.entry((*key).to_owned()).or_default();
         }
         wanted.retain(|key, _| !(self.has_discovery && is_discovered_label(key)));
 
-        let devices = self.devices(pod, &pools);
         if wanted.is_empty() && hosts.is_empty() && devices.is_empty() {
             return None;
         }
-        Some(node_need(&wanted, &hosts, &devices))
+
+        // A pool that scales may have no node yet.
+        let due = if self.scales(pools) { Due::Later } else { Due::Before };
+        Some(Need { due, ..node_need(&wanted, &hosts, devices) })
     }
 
     /// Alternative terms of an affinity and its other operators are left to the scheduler.
@@ -200,17 +267,16 @@ impl<'a> Supply<'a> {
     }
 }
 
-/// The scheduler excludes a node that lacks one of these labels. The kubelet's own are left out.
+/// The scheduler excludes a node that lacks one of these labels.
 fn required_topology_keys(pod: &Value) -> impl Iterator<Item = &str> {
     let spreads = pod["topologySpreadConstraints"].items();
     let spreads = spreads.filter(|spread| spread["whenUnsatisfiable"] == "DoNotSchedule");
     let terms = pod.find("affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution.*");
 
-    let keys = spreads.chain(terms).map(|rule| rule.string_of("topologyKey"));
-    keys.filter(|key| !key.is_empty() && !key.starts_with("kubernetes.io/"))
+    spreads.chain(terms).map(|rule| rule.string_of("topologyKey"))
 }
 
-pub(super) fn add_labels(labels: &mut Labels, more: &BTreeMap<String, String>) {
+fn add_labels(labels: &mut Labels, more: &BTreeMap<String, String>) {
     for (key, value) in more {
         labels.insert(key.clone(), [value.clone()].into());
     }
@@ -230,7 +296,7 @@ fn selector_text(labels: &Labels) -> String {
     terms.join(",")
 }
 
-pub(super) fn node_need(labels: &Labels, hosts: &[&str], devices: &BTreeMap<String, i128>) -> Need {
+fn node_need(labels: &Labels, hosts: &[&str], devices: &BTreeMap<String, i128>) -> Need {
     let name = selector_text(labels);
     let mut words = Vec::from_iter(devices.iter().map(|(name, count)| format!("{name}={count}")));
 
@@ -248,7 +314,6 @@ pub(super) fn node_need(labels: &Labels, hosts: &[&str], devices: &BTreeMap<Stri
         kind: "Nodes".into(),
         name,
         value: words.join(" "),
-        due: Due::Before,
         advice: format!("A node with {}", list_of(&parts, "and")),
         ..Need::default()
     }
