@@ -31,6 +31,7 @@ HELM = """#!/bin/sh
 echo "$*" >>{run}/helm.log
 if [ "$1" = template ] && [ ! -f "$3/Chart.yaml" ]; then exec {helm} template "$2" {run}/chart; fi
 [ "$1 $2" = "upgrade --install" ] || exec {helm} "$@"
+case "$*" in *--dry-run=server*) exec {helm} template "$3" {run}/chart ;; esac
 name=$3
 while [ "$1" != --namespace ]; do shift; done
 kubectl get crd stand-ins.lab.test >/dev/null 2>&1 || kubectl apply --server-side -k {run}/crds/config/crd || exit
