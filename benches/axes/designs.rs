@@ -12,9 +12,10 @@ pub struct Axis {
     pub files: fn(usize) -> Files,
 }
 
-pub const AXES: [Axis; 9] = [
+pub const AXES: [Axis; 10] = [
     Axis { name: "students", usual_size: 100, has_lock: false, files: students },
     Axis { name: "patches", usual_size: 100, has_lock: false, files: patches },
+    Axis { name: "labels", usual_size: 100, has_lock: false, files: labels },
     Axis { name: "teams", usual_size: 10, has_lock: false, files: teams },
     Axis { name: "workloads", usual_size: 100, has_lock: false, files: workloads },
     Axis { name: "manifests", usual_size: 100, has_lock: false, files: manifests },
@@ -71,6 +72,13 @@ for student in csv("students.csv") {
   }
 }
 "#;
+    files
+}
+
+/// These patches can affect other objects, so the rules read each namespace again.
+fn labels(count: usize) -> Files {
+    let mut files = patches(count);
+    files[0].1 = files[0].1.replace("annotations { owner", "labels { owner");
     files
 }
 
