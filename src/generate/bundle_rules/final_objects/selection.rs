@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
+use crate::generate::lower::artifacts::owner::MARK;
 use crate::generate::lower::artifacts::patch::is_applied;
 use crate::generate::lower::object::Document;
 use crate::generate::lower::passes::patches::Change;
@@ -154,8 +155,11 @@ impl<'a> Selection<'a> {
 
 /// Whether a change can matter to other objects. They see only the labels of a Namespace.
 fn is_visible_to_neighbors(before: &Document, after: &Document) -> bool {
-    before.kind != kinds::NAMESPACE.kind
-        || before.value.at("metadata").at("labels") != after.value.at("metadata").at("labels")
+    // The owner's mark is added after the patches.
+    let [old, new] = [before, after].map(|document| {
+        document.value.at("metadata").at("labels").fields().filter(|(key, _)| *key != MARK)
+    });
+    before.kind != kinds::NAMESPACE.kind || !old.eq(new)
 }
 
 fn duplicate(Identity { kind, name, .. }: Identity, again: Span, generated: Span) -> Diagnostic {
@@ -167,4 +171,34 @@ fn duplicate(Identity { kind, name, .. }: Identity, again: Span, generated: Span
         .at(generated, "generated for this declaration")
         .why("one object overwrites the other at every apply")
         .help("remove or rename one of them; a `patch` can change the generated object")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::generate::{compile, lower};
+
+    fn selected_by_patch_of(field: &str) -> usize {
+        let design = format!(
+            r#"use std
+            cluster c {{ kubernetes = "1.34", existing = [kubernetes] }}
+            host node : hgx_h100_8u
+            pool gpus {{ hosts = node }}
+            queue team {{ gpus = 8 }}
+            patch p {{
+              target = "Namespace/team", merge {{ metadata {{ {field} {{ a = "b" }} }} }}
+            }}"#
+        );
+        let files = BTreeMap::from([("cluster.aic".to_owned(), design)]);
+        let c = compile(&files, "cluster.aic", Default::default());
+
+        let (bundle, applied) = lower::patched(&c);
+        Selection::new(&c, &bundle, &applied.changes).applied.len()
+    }
+
+    #[test]
+    fn only_the_labels_of_a_namespace_select_its_objects() {
+        assert_eq!(selected_by_patch_of("annotations"), 1);
+        assert!(selected_by_patch_of("labels") > 1);
+    }
 }
