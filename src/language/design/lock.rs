@@ -7,6 +7,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use compact_str::CompactString;
+use litemap::LiteMap;
 use rustc_hash::FxHashMap;
 
 use super::locked_flavors::LockedFlavors;
@@ -138,8 +139,9 @@ pub struct LockedDevice {
     /// The IP addresses, keyed by network, such as `management`. The key `pairs/1` is the second
     /// port on the network `pairs`.
     pub addresses: BTreeMap<String, IpAddr>,
-    /// The cables whose lower end is on this device, keyed by port.
-    pub cables: BTreeMap<CompactString, Plug>,
+    /// The cables whose lower end is on this device, keyed by port. Each plan reads all of them
+    /// several times, which is faster in a sorted list than in a tree.
+    pub cables: LiteMap<CompactString, Plug>,
     /// The bond numbers of a host, keyed by fabric.
     pub bonds: BTreeMap<String, u32>,
     /// The number that identifies a leaf's pair.

@@ -86,11 +86,11 @@ fn forget_lengths(lock: &mut Lock, moves: &[Move]) {
 
     for device in lock.things.values_mut().map(Arc::make_mut) {
         let is_placed = device.name.as_ref().is_some_and(|name| names.contains(name));
-        device
-            .cables
-            .values_mut()
-            .filter(|to| is_placed || names.contains(&*to.device))
-            .for_each(|to| to.made = None);
+        for (_, to) in &mut device.cables {
+            if is_placed || names.contains(&*to.device) {
+                to.made = None;
+            }
+        }
     }
 }
 

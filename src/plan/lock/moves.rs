@@ -101,7 +101,7 @@ impl DeviceDiff<'_> {
             Some(new) if !new.ends_as(old) => end(new),
             Some(new) if new.pair != old.pair => {
                 return self.diff_value(Value::Pair(port.to_owned()), fabric, |device| {
-                    device.cables[port].pair
+                    device.cables.get(port)?.pair
                 });
             }
             None if let Some(new) = self.in_other_planes(port) => end(new),

@@ -233,7 +233,6 @@ fn read_line(line: &str, at: Span) -> Entry {
     let invalid: Vec<&str> = tokens
         .filter(|token| read_pair(&mut device, &mut cables, token, is_encoded).is_none())
         .collect();
-    // A map that is collected in one step needs half the memory.
     device.cables = cables.into_iter().collect();
     if !is_path(path) || device.name.is_none() && pairs(&device).next().is_none() {
         return (None, Some(invalid_entry("this line".to_owned(), at)));
