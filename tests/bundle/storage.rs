@@ -51,6 +51,20 @@ fn lustre_volumes_in_one_pod_share_a_claim() {
 }
 
 #[test]
+fn a_workload_that_mounts_a_volume_twice_is_one_user() {
+    let workload = r#"workload web : service {
+      image = "example.com/a:1", cpu = 1, memory = 1GiB
+      mount { volume = out, path = "/a" }
+      mount { volume = out, path = "/b" }
+    }"#;
+    let bundle = build_bundle(&checked(&project(&format!("{LAB}{VOLUMES}{workload}"))));
+    let plan: Value = serde_json::from_str(&bundle["plan.json"]).unwrap();
+
+    let users = |volume: usize| plan["volumes"][volume]["paths"].as_array().map(Vec::len);
+    assert_eq!([users(0), users(1)], [None, Some(1)]);
+}
+
+#[test]
 fn a_manifest_with_two_lustre_claims_is_reported() {
     let pod = "apiVersion: v1
 kind: Pod

@@ -41,8 +41,7 @@ pub fn retain(c: &mut Compilation, previous: &dyn Sources) -> bool {
 
 /// The volumes for which [`retain`] reads the previous bundle.
 pub fn unmounted(design: &Design) -> Vec<Id<Volume>> {
-    let mounts = || design.workloads.iter().flat_map(|workload| &workload.mounts);
-    let is_mounted = |id| mounts().any(|mount| mount.volume == id);
+    let is_mounted = |id| design.workloads_mounting(id).next().is_some();
     let is_implicit = |volume: &Volume| !volume.per_host && volume.at.set("namespaces").is_none();
     let all = design.volumes.with_ids();
     all.filter(|(id, volume)| is_implicit(volume) && !is_mounted(*id)).map(|(id, _)| id).collect()

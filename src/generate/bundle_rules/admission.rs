@@ -36,7 +36,7 @@ pub(crate) fn examine(c: &Compilation, bundle: &Artifacts) -> Vec<Diagnostic> {
 
     let mut found = Vec::new();
     for object in objects.into_iter().filter(|object| files.contains(&object.root.span.file)) {
-        let mut queues = c.design.queues.iter().filter(|queue| queue.namespace == object.home);
+        let mut queues = c.design.queues_in(&object.home);
         let is_named =
             |queue: &&Queue| object.queue().is_some_and(|name| name.as_str() == queue.name);
         let Some(queue) = queues.clone().find(is_named).or_else(|| queues.next()) else { continue };

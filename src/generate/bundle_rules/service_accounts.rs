@@ -21,10 +21,8 @@ pub(crate) fn examine(c: &Compilation) -> Vec<Diagnostic> {
 
     let declared = c.manifests.iter().filter(|manifest| manifest.survey.is_none());
     let objects = Vec::from_iter(declared.flat_map(|manifest| &manifest.objects));
-    let has_users = |name: &str| {
-        c.design.queues.iter().any(|queue| queue.namespace == name)
-            && !c.design.cluster.has_namespace(name)
-    };
+    let has_users =
+        |name: &str| c.design.has_queue_in(name) && !c.design.cluster.has_namespace(name);
 
     let (mut found, mut known) = (Vec::new(), BTreeSet::new());
     for binding in

@@ -37,6 +37,7 @@ mod lists;
 mod lock;
 pub(crate) mod locked_flavors;
 pub(crate) mod locked_rails;
+mod lookup;
 mod model;
 pub(crate) mod model_fit;
 mod network;
@@ -233,6 +234,8 @@ pub struct Design {
     pub(crate) blank_pool: Option<Pool>,
     #[serde(skip)]
     pub(crate) port_roles: devices::roles::PortRoles,
+    #[serde(skip)]
+    pub(crate) lookup: lookup::Lookup,
     pub cluster: Cluster,
     /// The distinct systems of hosts and racks. Thousands of hosts can share a few systems.
     #[serde(skip)]

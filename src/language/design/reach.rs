@@ -99,16 +99,9 @@ impl Design {
         })
     }
 
-    pub(crate) fn has_queue_in(&self, namespace: &str) -> bool {
-        self.queues.iter().any(|queue| queue.namespace == namespace)
-    }
-
     /// The `reaches` blocks of the queues in a namespace.
     fn reaches_in(&self, namespace: &str) -> impl Iterator<Item = &Reaches> {
-        self.queues
-            .iter()
-            .filter(move |queue| queue.reaches.is_some() && queue.namespace == namespace)
-            .flat_map(|queue| &queue.reaches)
+        self.queues_in(namespace).flat_map(|queue| &queue.reaches)
     }
 
     /// All `reaches` blocks that apply to a workload, starting with the workload's block.

@@ -59,7 +59,7 @@ impl Design {
     pub(crate) fn guarded_claims<'a>(&'a self, namespace: &'a str) -> Vec<&'a str> {
         let is_guarded = self.has_read_only_volumes()
             && !self.is_foreign_namespace(namespace)
-            && self.queues.iter().any(|queue| queue.namespace == namespace)
+            && self.has_queue_in(namespace)
             && self.restricts_users();
         if !is_guarded {
             return Vec::new();

@@ -162,9 +162,7 @@ impl Design {
 
     /// Whether the pods of a job claim the volume, so that no later pod uses its data.
     pub(crate) fn is_scratch(&self, id: VolumeId) -> bool {
-        let mut jobs = self.workloads.iter().filter(|workload| !workload.is_served());
-        self.volumes[id].per_host
-            && jobs.any(|job| job.mounts.iter().any(|mount| mount.volume == id))
+        self.volumes[id].per_host && self.workloads_mounting(id).any(|user| !user.is_served())
     }
 
     /// The hosts whose directories a workload mounts.

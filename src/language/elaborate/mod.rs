@@ -297,8 +297,8 @@ impl<'l> Builder<'_, 'l> {
         design.volumes = self.read_all(&objects["volume"], |r| Volume::read(r)).into();
         self.add_placeholder(&mut design.storages, !design.volumes.is_empty());
 
-        design.queues = self.read_all(&objects["queue"], |r| self.queue(&design, r)).into();
-        design.workloads = self.workloads(&design, &objects["workload"]).into();
+        design.set_queues(self.read_all(&objects["queue"], |r| self.queue(&design, r)).into());
+        design.set_workloads(self.workloads(&design, &objects["workload"]).into());
         self.add_checked_files(&mut design);
         design.gateways = self.read_all(&objects["gateway"], |r| self.gateway(&design, r)).into();
         design.addons = self.read_all(&objects["addon"], |r| self.addon(r)).into();

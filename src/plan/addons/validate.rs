@@ -203,7 +203,7 @@ fn pod_cases(design: &Design, addon: &Addon, is_own: bool) -> [Case; 8] {
             "use a separate namespace",
         ),
         (
-            is_own && design.queues.iter().any(|queue| queue.namespace == addon.namespace()),
+            is_own && design.has_queue_in(addon.namespace()),
             "namespace",
             "belongs to a queue, whose users could read the chart's Secrets",
             "use a separate namespace, and allow access with `reaches { addons = […] }`",

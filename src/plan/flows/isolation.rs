@@ -72,8 +72,7 @@ impl Isolation {
             }
         }
 
-        let mut queues = design.queues.iter().filter(|queue| queue.namespace == name);
-        let egress = match queues.any(|queue| queue.reaches.is_some()) {
+        let egress = match design.queues_in(name).any(|queue| queue.reaches.is_some()) {
             true => Isolated::Namespace,
             false => Isolated::Pods(egress),
         };

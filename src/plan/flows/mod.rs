@@ -304,7 +304,7 @@ impl<'a> Builder<'a> {
 
 /// Whether a flow of a job needs the name label, because it does not apply to the whole namespace.
 pub(crate) fn selects_by_name(design: &Design, job: &Workload) -> bool {
-    let has_queue = design.queues.iter().any(|queue| queue.namespace == job.namespace);
+    let has_queue = design.has_queue_in(&job.namespace);
     job.reaches.is_some()
         || design.has_internet(job) != design.is_open(&job.namespace)
         || job.nodes > 1 && !has_queue

@@ -60,6 +60,5 @@ impl Nodes {
 
 /// Kueue admits no pod with a resource that its queue lacks, and a queue has those of its pools.
 fn has_kueue_quota(design: &Design, namespace: &str) -> bool {
-    design.cluster.scheduler == Scheduler::Kueue
-        && design.queues.iter().any(|queue| queue.namespace == namespace)
+    design.cluster.scheduler == Scheduler::Kueue && design.has_queue_in(namespace)
 }

@@ -234,10 +234,8 @@ pub fn privileged_level(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
 pub fn looser_queue(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
     let queue = promise.queue?;
     let limit = queue.time_limit?.whole();
-    let looser = cx.design.queues.iter().find(|other| {
-        other.namespace == queue.namespace
-            && other.time_limit.is_none_or(|other_limit| other_limit.whole() > limit)
-    })?;
+    let mut neighbors = cx.design.queues_in(&queue.namespace);
+    let looser = neighbors.find(|other| other.time_limit.is_none_or(|it| it.whole() > limit))?;
 
     let message = format!(
         "users can exceed the `time_limit` of queue `{}`, because it shares namespace `{}` with \

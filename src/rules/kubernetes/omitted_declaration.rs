@@ -401,9 +401,7 @@ fn check_file_names(cx: &Context, report: &mut Report) {
     let mut places = Vec::new();
     places
         .extend(design.pools.iter().filter(|pool| pool.name == RESERVED).map(|pool| pool.at.head));
-    places.extend(
-        design.queues.iter().filter(|queue| queue.namespace == RESERVED).map(|queue| queue.at.head),
-    );
+    places.extend(design.queues_in(RESERVED).map(|queue| queue.at.head));
     places.extend(
         design
             .workloads

@@ -137,7 +137,7 @@ fn egress_needs_dns(policy: &Object) -> bool {
 
 fn has_other_dns_policy(cx: &Context, namespace: &str) -> bool {
     cx.design.workloads.iter().any(|workload| workload.namespace == namespace)
-        || cx.design.queues.iter().any(|queue| queue.namespace == namespace)
+        || cx.design.has_queue_in(namespace)
         || cx.design.cluster.supplier(Component::Namespaces).is_owner()
 }
 

@@ -1,6 +1,7 @@
 use super::checkpoints;
 use crate::language::design::{Checkpoint, Suggest as _, Volume, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::support::base::compact::set_of;
 use crate::support::base::{Diagnostic, Quantity, Rational, Report, Severity};
 
 pub static RULE: Rule = Rule {
@@ -13,7 +14,10 @@ pub static RULE: Rule = Rule {
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    report.extend(cx.volumes().filter_map(|(id, volume)| check_total(cx, id, volume)));
+    let written = set_of(checkpoints(cx).map(|(_, checkpoint)| checkpoint.volume));
+    let volumes = cx.volumes().filter(|(id, _)| written.contains(id));
+    report.extend(volumes.filter_map(|(id, volume)| check_total(cx, id, volume)));
+
     for (workload, checkpoint) in checkpoints(cx) {
         report.extend(below_weights(workload, checkpoint));
 

@@ -161,18 +161,18 @@ fn repeats_export(volume: &Volume, below: &str) -> Diagnostic {
 
 fn check_empty(design: &Design, id: VolumeId, volume: &Volume) -> Option<Diagnostic> {
     let word = design.storages[volume.storage].word();
-    let may_have_data =
+    let may_have_data = || {
         matches!(word, StorageWord::Lustre | StorageWord::S3 | StorageWord::External)
             || !volume.namespaces.is_empty()
-            || design.workloads.iter().any(|workload| workload.word() == WorkloadWord::Manifest);
+            || design.workloads.iter().any(|workload| workload.word() == WorkloadWord::Manifest)
+    };
 
     let mut mounts = design
-        .workloads
-        .iter()
+        .workloads_mounting(id)
         .flat_map(|workload| &workload.mounts)
         .filter(|mount| mount.volume == id)
         .peekable();
-    if may_have_data || mounts.peek().is_none() || mounts.any(|mount| design.is_writable(mount)) {
+    if mounts.peek().is_none() || mounts.any(|mount| design.is_writable(mount)) || may_have_data() {
         return None;
     }
 

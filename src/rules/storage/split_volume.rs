@@ -1,4 +1,6 @@
-use crate::language::design::{StorageWord, Volume, VolumeId};
+use rustc_hash::FxHashMap;
+
+use crate::language::design::{StorageWord, Volume, VolumeId, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::compact::set_of;
 use crate::support::base::names::some_of;
@@ -19,10 +21,28 @@ const HELP: &str = "to share files, name a directory of a shared file system wit
     otherwise, declare one volume for each namespace";
 
 fn check(cx: &Context, report: &mut Report) {
-    report.extend(cx.volumes().filter_map(|(id, volume)| check_volume(cx, id, volume)));
+    // A workload also uses the volume from which its own one is filled.
+    let mut users = FxHashMap::<VolumeId, Vec<&Workload>>::default();
+    for (_, workload, _) in cx.workloads() {
+        for mount in &workload.mounts {
+            let source = cx.design.volumes[mount.volume].filled_from;
+            for id in source.into_iter().chain([mount.volume]) {
+                users.entry(id).or_default().push(workload);
+            }
+        }
+    }
+
+    for (id, volume) in cx.volumes() {
+        report.extend(check_volume(cx, id, volume, &users.remove(&id).unwrap_or_default()));
+    }
 }
 
-fn check_volume(cx: &Context, id: VolumeId, volume: &Volume) -> Option<Diagnostic> {
+fn check_volume(
+    cx: &Context,
+    id: VolumeId,
+    volume: &Volume,
+    users: &[&Workload],
+) -> Option<Diagnostic> {
     let storage = &cx.design.storages[volume.storage];
     // These PersistentVolumes are static, and name the same directory or bucket.
     if volume.per_host
@@ -32,10 +52,7 @@ fn check_volume(cx: &Context, id: VolumeId, volume: &Volume) -> Option<Diagnosti
         return None;
     }
 
-    let mut users = cx.workloads().map(|(_, workload, _)| workload).filter(|workload| {
-        let mut mounted = workload.mounts.iter().map(|mount| mount.volume);
-        mounted.any(|mounted| mounted == id || cx.design.volumes[mounted].filled_from == Some(id))
-    });
+    let mut users = users.iter();
     let first = users.next();
     let other = users.find(|other| first.is_some_and(|first| other.namespace != first.namespace));
     let Some((first, other)) = first.zip(other) else {

@@ -1,6 +1,8 @@
 //! The pods in which `run.sh` starts the tests: one idle pod on each GPU node, with all of its GPUs
 //! and RDMA ports. Each tool has its own image, so one kind of pod runs at a time.
 
+use std::collections::BTreeSet;
+
 use k8s_openapi::api::apps::v1::{DaemonSet, DaemonSetSpec};
 use k8s_openapi::api::core::v1::{
     PersistentVolumeClaim, PersistentVolumeClaimSpec, PersistentVolumeClaimVolumeSource, PodSpec,
@@ -47,19 +49,12 @@ pub(super) fn volumes(
     design: &design::Design,
     pool: PoolId,
 ) -> impl Iterator<Item = &design::Volume> {
-    let uses = move |id| {
-        let mut workloads =
-            design.workloads.iter().filter(|workload| design.pool_of(workload) == Some(pool));
-        workloads.any(|w| {
-            w.mounts.iter().any(|mount| mount.volume == id)
-                || w.checkpoint().is_some_and(|c| c.volume == id)
-        })
-    };
-    design
-        .volumes
-        .with_ids()
-        .filter(move |(id, volume)| is_shared(volume) && uses(*id))
-        .map(|(_, volume)| volume)
+    let mut used = BTreeSet::new();
+    for workload in design.workloads.iter().filter(|it| design.pool_of(it) == Some(pool)) {
+        used.extend(workload.mounts.iter().map(|mount| mount.volume));
+        used.extend(workload.checkpoint().map(|checkpoint| checkpoint.volume));
+    }
+    used.into_iter().map(|id| &design.volumes[id]).filter(|volume| is_shared(volume))
 }
 
 pub(super) fn pytorch_image(design: &design::Design, pool: &Pool) -> &'static str {

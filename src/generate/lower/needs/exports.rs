@@ -32,10 +32,10 @@ fn options(design: &Design, storage: &Storage) -> &'static str {
         return "rw,no_root_squash";
     }
 
-    let mounts = || design.workloads.iter().flat_map(|workload| &workload.mounts);
+    let mounts = |id| design.workloads_mounting(id).flat_map(|workload| &workload.mounts);
     let is_written = volumes(design, storage).any(|(id, volume)| {
         !volume.namespaces.is_empty() && volume.access != Access::ReadOnlyMany
-            || mounts().any(|mount| mount.volume == id && design.is_writable(mount))
+            || mounts(id).any(|mount| mount.volume == id && design.is_writable(mount))
     });
     if is_written { "rw" } else { "ro" }
 }
@@ -44,12 +44,13 @@ fn options(design: &Design, storage: &Storage) -> &'static str {
 fn clients(design: &Design, storage: &Storage) -> BTreeSet<HostId> {
     let is_known = design.has_only_existing_data(storage)
         && volumes(design, storage).all(|(_, volume)| volume.namespaces.is_empty());
+    let exported = set_of(volumes(design, storage).map(|(id, _)| id));
     let users = design.workloads.iter().filter(|workload| {
         let mut mounted = workload
             .mounts
             .iter()
             .flat_map(|mount| [Some(mount.volume), design.volumes[mount.volume].filled_from]);
-        mounted.any(|id| volumes(design, storage).any(|(exported, _)| Some(exported) == id))
+        mounted.any(|id| id.is_some_and(|id| exported.contains(&id)))
     });
     let used = set_of(users.filter_map(|workload| design.pool_of(workload)));
 

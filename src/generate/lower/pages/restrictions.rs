@@ -191,7 +191,7 @@ fn quota(bundle: &Bundle, namespace: &str, objects: &[&Value], is_foreign: bool)
 
     // The queues of Volcano and KAI belong to no namespace.
     if matches!(c.design.cluster.scheduler, Scheduler::Volcano | Scheduler::Kai)
-        && c.design.queues.iter().any(|queue| queue.namespace == namespace)
+        && c.design.has_queue_in(namespace)
     {
         limits.insert("the queue's");
     }

@@ -528,12 +528,11 @@ fn volume(c: &Compilation, id: VolumeId) -> Volume<'_> {
     let v = &d.volumes[id];
     let s = &d.storages[v.storage];
     let part = v.part.and_then(|p| s.parts().get(p));
-    let mounting = d.workloads.iter().filter(|w| w.mounts.iter().any(|mount| mount.volume == id));
     Volume {
         name: &v.name,
         on: part.map_or(s.name.clone(), |p| format!("{}.{}", s.name, p.name)),
         bytes: v.size.whole().to_u64(),
-        paths: mounting.filter_map(|w| storage_path(c, w, s, v.part)).collect(),
+        paths: d.workloads_mounting(id).filter_map(|w| storage_path(c, w, s, v.part)).collect(),
     }
 }
 

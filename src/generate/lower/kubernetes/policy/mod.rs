@@ -8,7 +8,7 @@ mod rights;
 use super::super::{Artifacts, object::Document};
 use super::Input;
 use super::namespaces::{Tenancy, namespace_exists, namespace_file, workload_namespaces};
-use crate::language::design::{Addition, Design, Workload};
+use crate::language::design::Addition;
 
 /// Generates `policy/`.
 pub fn lower(input: &Input, artifacts: &mut Artifacts) {
@@ -47,8 +47,4 @@ fn restrictions(input: &Input, namespace: &str, tenancy: Tenancy) -> Vec<Documen
         objects.extend(quota::quota(input, namespace, tenancy));
     }
     objects
-}
-
-fn workloads_in<'a>(design: &'a Design, namespace: &str) -> impl Iterator<Item = &'a Workload> {
-    design.workloads.iter().filter(move |w| w.namespace == namespace)
 }

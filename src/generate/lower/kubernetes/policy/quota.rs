@@ -9,7 +9,6 @@ use super::super::super::object::Document;
 use super::super::admission::members;
 use super::super::namespaces::Tenancy;
 use super::super::{Input, storage};
-use super::workloads_in;
 use crate::language::design::schedulers::Waiting;
 use crate::language::design::{Addition, PartKind};
 use crate::plan::nodes::resources;
@@ -169,9 +168,7 @@ fn storage_quotas(input: &Input, namespace: &str) -> Vec<(String, Quantity)> {
             continue;
         }
 
-        for user in
-            workloads_in(design, namespace).filter(|w| w.mounts.iter().any(|m| m.volume == id))
-        {
+        for user in design.workloads_mounting(id).filter(|user| user.namespace == namespace) {
             let claims = user.pods_with_claims();
             let class = match &scratch {
                 Some(scratch) if !user.is_served() => scratch,

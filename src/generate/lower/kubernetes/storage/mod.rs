@@ -130,9 +130,7 @@ fn static_class() -> StorageClass {
 /// The namespaces whose workloads mount a volume.
 pub(in crate::generate::lower) fn namespaces(design: &Design, id: VolumeId) -> BTreeSet<&str> {
     design
-        .workloads
-        .iter()
-        .filter(|w| w.mounts.iter().any(|m| m.volume == id))
+        .workloads_mounting(id)
         .map(|w| w.namespace.as_str())
         .chain(design.volumes[id].namespaces.iter().map(String::as_str))
         .collect()
