@@ -65,6 +65,29 @@ fn a_workload_that_mounts_a_volume_twice_is_one_user() {
 }
 
 #[test]
+fn each_cache_is_filled_once_and_after_its_source() {
+    let declarations = r#"
+    storage files : nfs { server = "10.10.0.200:/export", capacity = 100TB }
+    volume corpus { storage = files, size = 1TB, access = read_write_many }
+    volume near { storage = files, size = 1TB, access = read_write_many, filled_from = corpus }
+    volume nearer { storage = files, size = 1TB, access = read_write_many, filled_from = near }
+    workload web : service {
+      image = "example.com/a:1", cpu = 1, memory = 1GiB
+      mount { volume = nearer, path = "/a" }
+      mount { volume = nearer, path = "/b" }
+      mount { volume = near, path = "/near" }
+      mount { volume = corpus, path = "/my corpus" }
+    }"#;
+    let bundle = build_bundle(&checked(&project(&format!("{LAB}{declarations}"))));
+    let (_, text) = bundle.iter().find(|(path, _)| path.contains("web/deployment")).unwrap();
+    let deployment = &serde_saphyr::from_multiple::<Value>(text).unwrap()[0];
+
+    let fillers = deployment["spec"]["template"]["spec"]["initContainers"].as_array().unwrap();
+    let commands = Vec::from_iter(fillers.iter().map(|it| it["command"][2].as_str().unwrap()));
+    assert_eq!(commands, ["cp -ru '/my corpus'/. /near/", "cp -ru /near/. /a/"]);
+}
+
+#[test]
 fn a_manifest_with_two_lustre_claims_is_reported() {
     let pod = "apiVersion: v1
 kind: Pod

@@ -7,6 +7,7 @@
 
 mod addon;
 pub(crate) mod api_endpoint;
+mod caches;
 pub(crate) mod catalog;
 pub(crate) mod ceph_daemons;
 mod cluster;

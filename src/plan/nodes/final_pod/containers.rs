@@ -206,11 +206,8 @@ impl Containers {
         let part = part.part;
 
         let mut init = Vec::new();
-        for mount in &part.mounts {
-            let cache = &design.volumes[mount.volume];
-            if part.mounts.iter().any(|source| Some(source.volume) == cache.filled_from) {
-                init.push(cache_filler(&cache.name, &main));
-            }
+        for [_, cache] in design.filled_caches(part) {
+            init.push(cache_filler(&design.volumes[cache.volume].name, &main));
         }
         if has_router {
             let router = Container::new("routing", Stage::Sidecar, Author::Bundle);

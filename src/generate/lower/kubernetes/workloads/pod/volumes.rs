@@ -19,6 +19,7 @@ use crate::language::design::drivers::NewVolume;
 use crate::language::design::{self, Access, Addition, Controller, Design, Mount};
 use crate::plan::nodes::resources::format_bytes;
 use crate::support::base::compact::IntoMap as _;
+use crate::support::base::escape::shell_word;
 
 const WEIGHTS: &str = "aic-weights";
 
@@ -151,15 +152,12 @@ impl Template<'_> {
 
     /// Init containers that copy new files into each cache volume.
     pub(super) fn cache_init_containers(&self, container: &Container) -> Vec<Container> {
-        let volumes = &self.input.design().volumes;
-        let filled = |entry: &Mount| {
-            let cache = &volumes[entry.volume];
-            let source =
-                self.workload.mounts.iter().find(|m| Some(m.volume) == cache.filled_from)?;
-            let mounts = [source, entry].map(|entry| self.volume_mount(entry));
-            Some(cache_init_container(container, &cache.name, mounts))
+        let design = self.input.design();
+        let filler = |[source, cache]: [&Mount; 2]| {
+            let mounts = [source, cache].map(|entry| self.volume_mount(entry));
+            cache_init_container(container, &design.volumes[cache.volume].name, mounts)
         };
-        self.workload.mounts.iter().filter_map(filled).collect()
+        design.filled_caches(self.workload).into_iter().map(filler).collect()
     }
 }
 
@@ -214,7 +212,8 @@ fn cache_init_container(
     name: &str,
     [source, cache]: [VolumeMount; 2],
 ) -> Container {
-    let copy = format!("cp -ru {}/. {}/", source.mount_path, cache.mount_path);
+    let copy =
+        format!("cp -ru {}/. {}/", shell_word(&source.mount_path), shell_word(&cache.mount_path));
     Container {
         name: format!("fill-{name}"),
         image: container.image.clone(),
