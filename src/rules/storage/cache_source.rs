@@ -6,13 +6,19 @@ use crate::support::base::{Diagnostic, Report, Severity};
 pub static RULE: Rule = Rule {
     code: "AIC1215",
     severity: Severity::Error,
-    summary: "workload mounts a cache volume without its source volume",
+    summary: "cache volume cannot be filled from its source volume",
     check: Plain(check),
     in_yaml: Unwritable("filled_from"),
     ..rule!("cache-source")
 };
 
 fn check(cx: &Context, report: &mut Report) {
+    for (id, cache) in cx.volumes() {
+        if cx.design.sources_of(id).any(|source| source == id) {
+            report.push(own_source(cache));
+        }
+    }
+
     for (_, workload, _) in cx.workloads() {
         for cache in mounted(cx, workload) {
             if let Some(source) = unmounted_source(workload, cache) {
@@ -20,6 +26,12 @@ fn check(cx: &Context, report: &mut Report) {
             }
         }
     }
+}
+
+fn own_source(cache: &Volume) -> Diagnostic {
+    RULE.diagnostic(format!("volume `{}` is filled from itself", cache.name))
+        .at(cache.at.field("filled_from"), "leads back to this volume")
+        .help("set `filled_from` to the volume that has the data, or remove the field")
 }
 
 /// Returns the cache's source volume if the workload does not mount it.
