@@ -105,7 +105,8 @@ impl Revision {
             ])
             .ok()?;
         let fields: Vec<&str> = renames.split('\0').collect();
-        fields.chunks_exact(3).find(|rename| rename[2] == path).map(|rename| rename[1].to_owned())
+        let (renames, _) = fields.as_chunks();
+        renames.iter().find_map(|&[_, old, new]| (new == path).then(|| old.to_owned()))
     }
 }
 

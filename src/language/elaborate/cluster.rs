@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::language::design::Capability;
-use crate::language::design::Suggest as _;
 use crate::language::design::define::{Shaped as _, Source as _};
 
 impl Builder<'_, '_> {

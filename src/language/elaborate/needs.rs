@@ -2,7 +2,6 @@
 //! job requires `nodes`, but a service does not.
 
 use super::*;
-use crate::language::design::Suggest as _;
 use crate::language::design::define::Source as _;
 use crate::support::base::names::list_of;
 

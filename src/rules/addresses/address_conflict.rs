@@ -181,7 +181,7 @@ impl Machine {
     }
 
     fn conflict_message(&self, owner: &str) -> String {
-        format!("{owner} would be assigned {}, which is the address of {}", self.ip, &self.name)
+        format!("{owner} would be assigned {}, which is the address of {}", self.ip, self.name)
     }
 }
 

@@ -224,7 +224,7 @@ pub(crate) fn delimiter(text: &str) -> u8 {
         (lines, total)
     };
 
-    [b'|', b'\t', b';', b','].into_iter().max_by_key(count).unwrap_or(b',')
+    (*b"|\t;,").into_iter().max_by_key(count).unwrap_or(b',')
 }
 
 /// Parses a spreadsheet integer or a rack unit: `31`, `31.0`, `U31`.

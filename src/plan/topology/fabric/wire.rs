@@ -373,7 +373,7 @@ impl<'a> Wirer<'a> {
     /// from `ups`.
     fn join_pairs(&mut self, first: SwitchId, ups: &mut [Vec<Slot>]) {
         let links = self.sizes.inter as usize;
-        for (index, pair) in ups.chunks_exact_mut(2).enumerate() {
+        for (index, pair) in ups.as_chunks_mut::<2>().0.iter_mut().enumerate() {
             let [low, high] = [0, 1].map(|side| {
                 let (leaf, slots) = (first.plus(2 * index + side), &mut pair[side]);
                 let last = slots.split_off(slots.len() - links);
