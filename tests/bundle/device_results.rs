@@ -14,7 +14,7 @@ pub fn digest(text: &str) -> String {
     let is_ignored = |line: &str| line.starts_with('#') || line.starts_with("aic.local/design: ");
     let lines = text.lines().filter(|line| !is_ignored(line.trim_start()));
     let text = String::from_iter(lines.flat_map(|line| [line, "\n"]));
-    format!("{:x}", Sha256::digest(text))
+    Sha256::digest(text).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn with_keys(object: &Value, is_wanted: fn(&str) -> bool) -> Value {

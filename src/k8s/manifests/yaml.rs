@@ -301,22 +301,22 @@ impl Tree {
 
     fn handle_event(&mut self, event: Event, span: Span) {
         match event {
-            Event::Scalar(text, style, anchor, tag) => {
+            Event::Scalar { value, style, anchor_id, tag, .. } => {
                 let is_text = tag.is_some_and(|tag| tag.to_string().ends_with("str"));
-                let value =
-                    Value::Scalar(text.into_owned(), style == ScalarStyle::Plain && !is_text);
-                self.add(Node { span, value }, anchor);
+                let is_plain = matches!(style, ScalarStyle::Plain { .. }) && !is_text;
+                let value = Value::Scalar(value.into_owned(), is_plain);
+                self.add(Node { span, value }, anchor_id);
             }
-            Event::SequenceStart(_, anchor, _) => {
-                self.open.push(Open::List(span, anchor, Vec::new()))
+            Event::SequenceStart { anchor_id, .. } => {
+                self.open.push(Open::List(span, anchor_id, Vec::new()))
             }
-            Event::MappingStart(style, anchor, _) => {
+            Event::MappingStart { style, anchor_id, .. } => {
                 let braces = style == StructureStyle::Flow;
-                self.open.push(Open::Map(span, anchor, braces, Keys::default(), None));
+                self.open.push(Open::Map(span, anchor_id, braces, Keys::default(), None));
             }
-            Event::SequenceEnd | Event::MappingEnd => self.close(),
-            Event::Alias(anchor) => self.resolve_alias(anchor),
-            Event::DocumentStart(..) => self.anchors.clear(),
+            Event::SequenceEnd { .. } | Event::MappingEnd { .. } => self.close(),
+            Event::Alias { anchor_id, .. } => self.resolve_alias(anchor_id),
+            Event::DocumentStart { .. } => self.anchors.clear(),
             _ => {}
         }
     }
