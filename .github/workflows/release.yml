@@ -66,10 +66,14 @@ jobs:
         env:
           TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}
         run: dist build --artifacts local --target "$TARGET" ${TAG:+--tag "$TAG"}
+      - uses: astral-sh/setup-uv@20cfd1bf945f4377ade1205e4dbc17946fc9a30d # v10.0.1
+        with:
+          python-version: "3.15"
+          enable-cache: false
       - name: Build the wheel
         env:
           RUSTFLAGS: ${{ matrix.rustflags }}
-        run: pipx run maturin==1.16.0 build --target "$TARGET" --compatibility pypi --out target/distrib
+        run: uvx maturin@1.17.3 build --target "$TARGET" --compatibility pypi --out target/distrib
       - name: Test the archive and the wheel
         run: |
           files=$PWD/target/distrib
@@ -82,7 +86,7 @@ jobs:
           ./aic new lab
           cd lab
           ../aic build
-          pipx run --spec "$files"/*.whl aic build --check
+          uvx --from "$files"/*.whl aic build --check
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: binaries-${{ matrix.target }}
@@ -103,7 +107,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
@@ -138,7 +142,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - run: .ci/editors pack-page aic-playground.tar.gz
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
