@@ -20,9 +20,9 @@
 //! | `required` | required | the value |
 //! | `optional` | optional | an `Option` |
 //! | `default` | optional | the value, or the default, which is a language expression |
-//! | `derived` | optional | the value, or a value that `elaborate` derives from other declarations
-//! | | `later` | optional | an `Option`; the stage that uses the field derives a missing value | |
-//! `filled` | optional | the value, or else 0, an empty string or an empty collection |
+//! | `derived` | optional | the value, or one that `elaborate` derives from other declarations |
+//! | `later` | optional | an `Option`; the stage that uses the field derives a missing value |
+//! | `filled` | optional | the value, or else 0, an empty string or an empty collection |
 //!
 //! For `derived` and `later`, the string after `=` tells users how the value is derived. `as` sets
 //! the field's name in the language if it differs from the member name. `in` sets the range of a
