@@ -4,6 +4,8 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::{Arc, LazyLock};
 
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use cel::extractors::This;
 use cel::{Context, Env, Program, extensions};
 use serde_json::{Map, Number, Value};
@@ -106,6 +108,10 @@ fn add_library(context: &mut Context) {
     let _ = context.add_function("isGreaterThan", |This(a): This<i64>, b: i64| a > b);
     let _ =
         context.add_function("duration", |text: Arc<String>| require_number(milliseconds(&text)));
+    let _ = context.add_function("timestamp", |text: Arc<String>| {
+        let time = instant(&text).map(Arc::new);
+        time.ok_or_else(|| cel::ExecutionError::function_error("timestamp", "not a time"))
+    });
     let _ = context.add_function("getSeconds", |This(millis): This<i64>| millis / 1000);
     let _ = context.add_function("getMilliseconds", |This(millis): This<i64>| millis);
     let _ =
@@ -137,6 +143,23 @@ fn milliseconds(text: &str) -> Option<i64> {
     Some(total as i64)
 }
 
+/// A time as text of a fixed width in UTC, so that comparisons follow the clock.
+fn instant(text: &str) -> Option<String> {
+    Some(format!("{:.9}", text.parse::<jiff::Timestamp>().ok()?))
+}
+
+/// Some formats give a string another type. An unreadable one is null, which cannot be ordered.
+fn string(schema: &Value, text: &str) -> cel::Value {
+    let typed = match schema["format"].as_str() {
+        Some("duration") => milliseconds(text).map(cel::Value::Int),
+        Some("date-time") => instant(text).map(cel::Value::from),
+        Some("date") => instant(&format!("{text}T00:00:00Z")).map(cel::Value::from),
+        Some("byte") => BASE64_STANDARD.decode(text).ok().map(cel::Value::from),
+        _ => Some(text.into()),
+    };
+    typed.unwrap_or(cel::Value::Null)
+}
+
 /// Converts a value to CEL, using the schema's types and escaped property names.
 fn to_cel(definitions: &dyn Definitions, schema: &Value, value: &Value) -> cel::Value {
     let schema = definitions.resolved(schema);
@@ -144,7 +167,7 @@ fn to_cel(definitions: &dyn Definitions, schema: &Value, value: &Value) -> cel::
         Value::Null => cel::Value::Null,
         Value::Bool(b) => cel::Value::Bool(*b),
         Value::Number(n) => number(schema, n),
-        Value::String(text) => text.as_str().into(),
+        Value::String(text) => string(schema, text),
         Value::Array(elements) => list(definitions, &schema["items"], elements),
         Value::Object(map) => object(definitions, schema, map),
     }
@@ -250,6 +273,29 @@ mod tests {
         let mut out = Vec::new();
         validate(&(), &schema, object, &mut out);
         out
+    }
+
+    #[test]
+    fn a_format_gives_a_string_its_type() {
+        for (format, a, b, rule) in [
+            ("duration", "30s", "10m", "self.a < self.b && self.b == duration('600s')"),
+            ("date-time", "2027-01-08T10:00:00+02:00", "2027-01-08T09:00:00.5Z", "self.a < self.b"),
+            ("date", "2027-01-08", "2027-01-09", "self.a < timestamp('2027-01-08T00:00:01Z')"),
+            ("byte", "aGk=", "aGk=", "size(self.a) == 2"),
+        ] {
+            let faults = |rule: &str| {
+                let field = json!({ "type": "string", "format": format });
+                let schema = json!({
+                    "x-kubernetes-validations": [{ "rule": rule }],
+                    "properties": { "a": field, "b": field },
+                });
+                let mut out = Vec::new();
+                validate(&(), &schema, &json!({ "a": a, "b": b }), &mut out);
+                out
+            };
+            assert_eq!(faults(rule), [], "{rule}");
+            assert!(matches!(faults(&format!("!({rule})"))[..], [Fault::Refused(..)]), "{rule}");
+        }
     }
 
     #[test]
