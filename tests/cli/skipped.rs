@@ -2,6 +2,26 @@
 
 use crate::common::{aic, directory, edited};
 
+const WIDGETS: &str = "apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: widgets.example.com }
+spec:
+  group: example.com
+  names: { kind: Widget, plural: widgets }
+  scope: Namespaced
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    schema:
+      openAPIV3Schema:
+        type: object
+        properties: { link: { type: string } }
+        x-kubernetes-validations: [{ rule: isURL(self.link) }]
+---
+{ apiVersion: example.com/v1, kind: Widget, metadata: { name: one }, link: none }
+";
+
 const DESIGN: &str = r#"use std
 cluster lab { kubernetes = "1.36", dns = 10.1.0.1 }
 host head : control_plane_1u
@@ -28,6 +48,14 @@ fn run(design: &str, arguments: &[&str]) -> String {
 fn a_design_with_all_facts_passes_without_a_qualification() {
     assert!(!run(DESIGN, &["check", "--list-skipped"]).contains("not checked"));
     assert!(run(DESIGN, &["capacity"]).starts_with("lab: all workloads fit at once\n"));
+}
+
+#[test]
+fn a_rule_that_cannot_be_evaluated_is_listed() {
+    let design = format!("{DESIGN}workload widgets : manifest {{ file = \"widgets.yaml\" }}");
+    let project = directory(&[("cluster.aic", &design), ("widgets.yaml", WIDGETS)]);
+    let (_, out, _) = aic(project.path(), &["check", "--list-skipped"]);
+    assert!(out.contains("aic cannot evaluate `isURL(self.link)`"), "{out}");
 }
 
 #[test]

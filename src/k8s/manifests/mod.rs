@@ -396,7 +396,11 @@ fn analyze_objects(
         }
         let refused = pods.iter().flat_map(|pods| validate::validate_pods(pods, minor)).collect();
         if !needs_schema(object) {
-            return (pods, Verdict::Read(Vec::new()), refused);
+            return (
+                pods,
+                Verdict::Read { refusals: Vec::new(), unevaluated: Vec::new() },
+                refused,
+            );
         }
         (pods, validate::validate_object(object, &schemas, minor), refused)
     };

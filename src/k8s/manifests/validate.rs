@@ -21,8 +21,13 @@ pub enum Verdict {
     Unread,
     /// The API version is not served. Lists the API versions that serve the kind.
     NotServed(Vec<String>),
-    /// The object was validated. Lists the violations, if any.
-    Read(Vec<Refusal>),
+    /// The object was validated.
+    Read {
+        /// The violations.
+        refusals: Vec<Refusal>,
+        /// The CEL rules and patterns that could not be evaluated.
+        unevaluated: Vec<String>,
+    },
 }
 
 /// A schema violation and its source location.
@@ -76,8 +81,16 @@ pub(super) fn validate_object(object: &Object, project_schemas: &Schemas, minor:
         [(Fault::NotServed(versions), _)] => Verdict::NotServed(
             versions.iter().map(|version| full_api_version(object, version)).collect(),
         ),
-        _ => Verdict::Read(locate_violations(&object.root, violations)),
+        _ => Verdict::Read {
+            unevaluated: violations.iter().filter_map(unevaluated_rule).collect(),
+            refusals: locate_violations(&object.root, violations),
+        },
     }
+}
+
+fn unevaluated_rule((fault, _): &Violation) -> Option<String> {
+    let Fault::NotEvaluated(_, rule, _) = fault else { return None };
+    Some(Vec::from_iter(rule.split_whitespace()).join(" "))
 }
 
 /// Whether a webhook sets the missing field before validation. The JobSet webhook names failure

@@ -92,7 +92,8 @@ fn schema_diagnostics(
     object: &Object,
     diagnose: impl Fn(&Refusal) -> Option<Diagnostic>,
 ) -> Vec<Diagnostic> {
-    let refusals = if let Verdict::Read(refusals) = &object.verdict { &refusals[..] } else { &[] };
+    let refusals =
+        if let Verdict::Read { refusals, .. } = &object.verdict { &refusals[..] } else { &[] };
     let of_object =
         refusals.iter().filter_map(&diagnose).map(|found| with_version_note(cx, object, found));
     of_object.chain(object.refused_pods.iter().filter_map(&diagnose)).collect()

@@ -48,7 +48,7 @@ fn check(cx: &Context, report: &mut Report) {
     report.extend(cx.objects().flat_map(|object| {
         super::schema_diagnostics(cx, object, |refusal| unknown_field(object, refusal))
     }));
-    let unvalidated = cx.objects().filter(|object| !matches!(object.verdict, Verdict::Read(_)));
+    let unvalidated = cx.objects().filter(|object| !matches!(object.verdict, Verdict::Read { .. }));
     report.extend(unvalidated.flat_map(|object| spelling::of_envelope(&object.root)));
 }
 

@@ -71,7 +71,7 @@ fn check(cx: &Context, report: &mut Report) {
         Verdict::NotServed(apis) => {
             Some(super::with_version_note(cx, object, not_served(cx, object, apis)))
         }
-        Verdict::Read(_) => disabled_api(cx, object),
+        Verdict::Read { .. } => disabled_api(cx, object),
         Verdict::Unread => similar_kind(object).map(|_| not_served(cx, object, &[])),
     }));
 }
@@ -131,7 +131,11 @@ fn not_served(cx: &Context, object: &Object, apis: &[String]) -> Diagnostic {
 
 fn is_alternative(object: &Object, api: &str) -> bool {
     let group = api.split('/').next().unwrap_or("");
-    if is_built_in(group) { is_stable(api) } else { !matches!(object.verdict, Verdict::Read(_)) }
+    if is_built_in(group) {
+        is_stable(api)
+    } else {
+        !matches!(object.verdict, Verdict::Read { .. })
+    }
 }
 
 /// Returns the field to change and the help text.

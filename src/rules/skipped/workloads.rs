@@ -2,6 +2,7 @@
 
 use super::List;
 use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::validate::Verdict;
 use crate::language::design::{Component, GpuVendor, PodSecurity};
 use crate::plan::nodes::admission::certainly_selects;
 use crate::plan::nodes::final_pod::containers::requests_no_gpu;
@@ -123,6 +124,14 @@ fn add_objects(cx: &Context, list: &mut List) {
             }
         };
         list.add("AIC1631", &quota.to_string(), reason);
+    }
+
+    for object in cx.objects() {
+        let Verdict::Read { unevaluated, .. } = &object.verdict else { continue };
+        for rule in unevaluated {
+            let reason = format!("aic cannot evaluate `{rule}` of the schema");
+            list.add("AIC1602", &object.to_string(), &reason);
+        }
     }
 
     let is_existing = cx.design.cluster.supplier(Component::Kubernetes).is_owner();

@@ -158,7 +158,7 @@ fn skipped(checked: &Manifest) -> impl Iterator<Item = (Span, String)> {
 /// One line for everything that was not checked.
 fn list(c: &Compilation, checked: &Manifest, roots: &[Root]) -> Vec<String> {
     let has_schema = |object: &Object| {
-        matches!(object.verdict, crate::k8s::manifests::validate::Verdict::Read(_))
+        matches!(object.verdict, crate::k8s::manifests::validate::Verdict::Read { .. })
     };
     let unread = checked.objects.iter().filter(|object| !has_schema(object)).map(|object| {
         (object.root.span, format!("no schema for {} in {}", object.kind, object.api_version))
