@@ -90,15 +90,16 @@ pub(super) fn parse_bool(text: &str) -> Option<bool> {
     }
 }
 
+/// Source: go-yaml, `resolve`, which reads integers with Go's `ParseInt`.
 fn parse_number(text: &str) -> Option<Number> {
     let digits =
         text.starts_with(|c: char| "+-.0123456789".contains(c)).then(|| text.replace('_', ""))?;
+    let unsigned = digits.strip_prefix(['+', '-']).unwrap_or(&digits).to_ascii_lowercase();
+    let sign = if digits.starts_with('-') { -1 } else { 1 };
+
     let in_base = |(prefix, base)| {
-        i64::from_str_radix(
-            digits.strip_prefix(prefix).filter(|rest| !rest.starts_with(['+', '-']))?,
-            base,
-        )
-        .ok()
+        let rest = unsigned.strip_prefix(prefix).filter(|rest| !rest.starts_with(['+', '-']))?;
+        Some(sign * i64::from_str_radix(rest, base).ok()?)
     };
     let integer = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8)].into_iter().find_map(in_base);
     integer
@@ -116,6 +117,13 @@ mod tests {
     fn only_an_unquoted_key_merges() {
         let (read, _) = parse(FileId(0), r#"[{"<<": {a: 1}}, {<<: {a: 1}}]"#);
         assert_eq!(read[0].json().to_string(), r#"[{"<<":{"a":1}},{"a":1}]"#);
+    }
+
+    #[test]
+    fn signs_prefixes_and_tags_are_read_as_helm_reads_them() {
+        let text = r#"[-010, 0X1F, -0x1F, 0B11, --1, !!int "3", !!bool "no", ! 12, !!binary aGk=]"#;
+        let (read, _) = parse(FileId(0), text);
+        assert_eq!(read[0].json().to_string(), r#"[-8,31,-31,3,"--1",3,false,"12","hi"]"#);
     }
 
     #[test]

@@ -3,7 +3,9 @@
 use std::borrow::Cow;
 use std::sync::{Arc, LazyLock};
 
-use granit_parser::{Event, Marker, Parser, ScalarStyle, ScanError, StructureStyle};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use granit_parser::{Event, Marker, Parser, ScalarStyle, ScanError, StructureStyle, Tag};
 use regex::Regex;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -302,9 +304,10 @@ impl Tree {
     fn handle_event(&mut self, event: Event, span: Span) {
         match event {
             Event::Scalar { value, style, anchor_id, tag, .. } => {
-                let is_text = tag.is_some_and(|tag| tag.to_string().ends_with("str"));
-                let is_plain = matches!(style, ScalarStyle::Plain { .. }) && !is_text;
-                let value = Value::Scalar(value.into_owned(), is_plain);
+                let value = match tag {
+                    Some(tag) => self.tagged(value.into_owned(), &tag, span),
+                    None => Value::Scalar(value.into(), matches!(style, ScalarStyle::Plain { .. })),
+                };
                 self.add(Node { span, value }, anchor_id);
             }
             Event::SequenceStart { anchor_id, .. } => {
@@ -315,9 +318,24 @@ impl Tree {
                 self.open.push(Open::Map(span, anchor_id, braces, Keys::default(), None));
             }
             Event::SequenceEnd { .. } | Event::MappingEnd { .. } => self.close(),
-            Event::Alias { anchor_id, .. } => self.resolve_alias(anchor_id),
+            Event::Alias { anchor_id, .. } => self.resolve_alias(anchor_id, span),
             Event::DocumentStart { .. } => self.anchors.clear(),
             _ => {}
+        }
+    }
+
+    /// The tag decides the type, with or without quotes. Source: go-yaml, `decoder.scalar`.
+    fn tagged(&mut self, text: String, tag: &Tag, span: Span) -> Value {
+        match tag.suffix_in_namespace("tag:yaml.org,2002:").as_deref() {
+            Some("int" | "float" | "bool" | "null" | "merge") => Value::Scalar(text, true),
+            Some("binary") => {
+                let bytes = BASE64_STANDARD.decode(text.replace(['\r', '\n'], ""));
+                if bytes.is_err() {
+                    self.error.get_or_insert((span, "this `!!binary` value is not base64".into()));
+                }
+                Value::Scalar(String::from_utf8_lossy(&bytes.unwrap_or_default()).into(), false)
+            }
+            _ => Value::Scalar(text, false),
         }
     }
 
@@ -357,10 +375,13 @@ impl Tree {
     }
 
     /// Inserts the node that an alias refers to.
-    fn resolve_alias(&mut self, anchor: usize) {
-        if let Some(node) = self.anchors.get(&anchor).cloned() {
-            self.put(node);
-        }
+    fn resolve_alias(&mut self, anchor: usize, span: Span) {
+        // The parser rejects an undefined anchor, so a missing node is still open.
+        let node = self.anchors.get(&anchor).cloned().unwrap_or_else(|| {
+            self.error.get_or_insert((span, "this alias is inside its own anchor".into()));
+            Arc::new(Node { span, value: Value::Scalar(String::new(), true) })
+        });
+        self.put(node);
     }
 
     fn put(&mut self, node: Arc<Node>) {
@@ -402,6 +423,12 @@ mod tests {
         assert_eq!((documents[0].int_at(&["b", "web", "web"]), error), (Some(1), None));
         let span = documents[0].get("c").unwrap().span;
         assert_eq!(&text[span.start as usize..span.end as usize], "end");
+    }
+
+    #[test]
+    fn an_anchor_cannot_contain_itself() {
+        let (span, message) = parse(FileId(0), "a: &x {b: *x}").1.unwrap();
+        assert_eq!((span.start, &*message), (10, "this alias is inside its own anchor"));
     }
 
     #[test]

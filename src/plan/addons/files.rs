@@ -104,7 +104,8 @@ pub(super) fn parse(
     file: crate::support::base::FileId,
     text: &str,
 ) -> std::result::Result<Value, yaml::Fault> {
-    let (documents, error) = yaml::parse(file, text);
+    let (mut documents, error) = yaml::parse(file, text);
+    documents.retain(|document| !document.is_null());
     match (error, &documents[..]) {
         (Some(error), _) => Err(error),
         (_, []) => Ok(Value::Null),
