@@ -16,10 +16,11 @@ pub fn document(Document { value, reasons, .. }: &Document) -> String {
     let about: String = about.map(|(_, reason)| comment(reason, "")).collect();
 
     let marks = marks(value, reasons);
+    let text = text(&Marked { value, marks: &marks });
     if marks.is_empty() {
-        return about + &text(value);
+        return about + &text;
     }
-    about + &replace_marks(&text(&Marked { value, marks: &marks }), reasons)
+    about + &replace_marks(&text, reasons)
 }
 
 /// Replaces placeholder keys with comments. If a placeholder starts a list element, its dash moves
@@ -86,6 +87,10 @@ impl Serialize for Marked<'_> {
         let fields = match self.value {
             Value::Object(fields) => fields,
             Value::Array(items) => return serializer.collect_seq(items.iter().map(inner)),
+            // Kustomize fails on a block scalar that starts with a tab.
+            Value::String(text) if text.trim_start_matches('\n').starts_with('\t') => {
+                return serde_saphyr::DoubleQuoted(text).serialize(serializer);
+            }
             scalar => return scalar.serialize(serializer),
         };
 
@@ -191,6 +196,13 @@ mod tests {
             serde_saphyr::from_str::<Value>(&super::document(&document)).unwrap(),
             document.value
         );
+    }
+
+    #[test]
+    fn text_that_starts_with_a_tab_is_quoted() {
+        let value = serde_json::json!({ "text": "\ta\nb" });
+        let text = document(&Document::of(value, "test".into(), Default::default()));
+        assert_eq!(text, "text: \"\\ta\\nb\"\n");
     }
 
     #[test]
