@@ -73,7 +73,7 @@ fn each_cache_is_filled_once_and_after_its_source() {
     volume nearer { storage = files, size = 1TB, access = read_write_many, filled_from = near }
     workload web : service {
       image = "example.com/a:1", cpu = 1, memory = 1GiB
-      mount { volume = nearer, path = "/a" }
+      mount { volume = nearer, path = "/near/a" }
       mount { volume = nearer, path = "/b" }
       mount { volume = near, path = "/near" }
       mount { volume = corpus, path = "/my corpus" }
@@ -84,7 +84,7 @@ fn each_cache_is_filled_once_and_after_its_source() {
 
     let fillers = deployment["spec"]["template"]["spec"]["initContainers"].as_array().unwrap();
     let commands = Vec::from_iter(fillers.iter().map(|it| it["command"][2].as_str().unwrap()));
-    assert_eq!(commands, ["cp -ru '/my corpus'/. /near/", "cp -ru /near/. /a/"]);
+    assert_eq!(commands, ["cp -ru '/my corpus'/. /near/", "cp -ru /near/. /aic-cache/"]);
 }
 
 #[test]

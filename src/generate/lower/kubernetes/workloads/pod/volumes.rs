@@ -210,8 +210,13 @@ fn cufile_volume() -> Volume {
 fn cache_init_container(
     container: &Container,
     name: &str,
-    [source, cache]: [VolumeMount; 2],
+    [source, mut cache]: [VolumeMount; 2],
 ) -> Container {
+    // cp cannot copy a directory into itself.
+    if cache.mount_path.starts_with(&format!("{}/", source.mount_path.trim_end_matches('/'))) {
+        cache.mount_path = "/aic-cache".into();
+    }
+
     let copy =
         format!("cp -ru {}/. {}/", shell_word(&source.mount_path), shell_word(&cache.mount_path));
     Container {
