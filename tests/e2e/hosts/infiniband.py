@@ -116,7 +116,7 @@ def pci_addresses() -> None:
 
     # SR-IOV selects a port by its PCI address, but a shared port needs a name.
     edit(', interfaces = ["ib{index}"]', "")
-    edit("rdma : sriov", "rdma : shared")
+    edit("rdma : sriov { write_firmware = true }", "rdma : shared")
     configure()
     table = Path("build/hosts/nics.csv")
     assert all(f"node,{name},{host.rail_mac(index)}," in table.read_text() for index, name in enumerate(RAILS))
