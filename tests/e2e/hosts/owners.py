@@ -439,7 +439,8 @@ ROCE = [
 def install_roce_tools(host):
     """Stand-ins for the programs and the sysfs files of DOCA-OFED."""
     paths = re.findall(r"> (/sys/.*)/", Path("build/hosts/gpus/roce.sh").read_text())
-    lab.put(host.disk / "var/mlnx_qos", f"#!/bin/sh\nmkdir -p {' '.join(paths)}\n", 0o755)
+    paths.append("/sys/class/net/enp2s0/device/infiniband/$device")
+    lab.put(host.disk / "var/mlnx_qos", f"#!/bin/sh\ndevice=mlx5_0\nmkdir -p {' '.join(paths)}\n", 0o755)
     lab.put(host.disk / "var/sysfs.conf", "[Service]\nTemporaryFileSystem=/sys/class\n")
     host.run("""
         cp /var/mlnx_qos /usr/local/bin
