@@ -16,6 +16,8 @@ use super::fault::Outcome;
 /// Evaluates rules with the CEL standard library and the strings extension.
 pub(super) struct Evaluator(Arc<Env>);
 
+const UNREADABLE: &str = "a duration, time or base64 value has an unsupported form";
+
 type Compiled = Result<Arc<Program>, String>;
 
 impl Default for Evaluator {
@@ -54,11 +56,11 @@ impl Evaluator {
     fn execute(
         &self,
         rule: &str,
-        value: impl FnOnce() -> cel::Value,
+        value: impl FnOnce() -> Option<cel::Value>,
     ) -> Result<cel::Value, String> {
         let program = self.compile_cached(rule)?;
         let mut context = Context::with_env(self.0.clone());
-        context.add_variable_from_value("self", value());
+        context.add_variable_from_value("self", value().ok_or(UNREADABLE)?);
         add_library(&mut context);
         match program.execute(&context) {
             // The API server rejects an object if a rule reads a missing field.
@@ -76,7 +78,8 @@ impl Evaluator {
         let program = self.compile_cached(expression)?;
         let mut context = Context::with_env(self.0.clone());
         for (name, value) in inputs {
-            context.add_variable_from_value(name.as_str(), to_cel(&(), &Value::Null, value));
+            let value = to_cel(&(), &Value::Null, value).ok_or(UNREADABLE)?;
+            context.add_variable_from_value(name.as_str(), value);
         }
         add_library(&mut context);
 
@@ -95,8 +98,8 @@ fn failure_message(rule: &str, message: Option<&str>) -> String {
     message.map_or_else(|| format!("failed the validation rule `{rule}`"), str::to_owned)
 }
 
-/// Adds the Kubernetes CEL functions that CRDs use. Quantities and durations are integers in
-/// thousandths.
+/// Adds the Kubernetes CEL functions that CRDs use. Quantities are integers in thousandths, and
+/// durations in nanoseconds.
 fn add_library(context: &mut Context) {
     let _ = context.add_function("quantity", |text: Arc<String>| {
         require_number(
@@ -107,13 +110,13 @@ fn add_library(context: &mut Context) {
     let _ = context.add_function("isLessThan", |This(a): This<i64>, b: i64| a < b);
     let _ = context.add_function("isGreaterThan", |This(a): This<i64>, b: i64| a > b);
     let _ =
-        context.add_function("duration", |text: Arc<String>| require_number(milliseconds(&text)));
+        context.add_function("duration", |text: Arc<String>| require_number(nanoseconds(&text)));
     let _ = context.add_function("timestamp", |text: Arc<String>| {
         let time = instant(&text).map(Arc::new);
         time.ok_or_else(|| cel::ExecutionError::function_error("timestamp", "not a time"))
     });
-    let _ = context.add_function("getSeconds", |This(millis): This<i64>| millis / 1000);
-    let _ = context.add_function("getMilliseconds", |This(millis): This<i64>| millis);
+    let _ = context.add_function("getSeconds", |This(nanos): This<i64>| nanos / 1_000_000_000);
+    let _ = context.add_function("getMilliseconds", |This(nanos): This<i64>| nanos / 1_000_000);
     let _ =
         context.add_function("isIP", |text: Arc<String>| text.parse::<std::net::IpAddr>().is_ok());
 }
@@ -125,22 +128,10 @@ fn require_number(number: Option<i64>) -> Result<i64, cel::ExecutionError> {
 }
 
 /// Parses a duration such as `1h30m`.
-fn milliseconds(text: &str) -> Option<i64> {
-    let numbers = text.split(char::is_alphabetic).filter(|number| !number.is_empty());
-    let units = text.split(|c: char| !c.is_alphabetic()).filter(|unit| !unit.is_empty());
-
-    let mut total = 0.0_f64;
-    for (number, unit) in numbers.zip(units) {
-        let factor = match unit {
-            "ms" => 1.0,
-            "s" => 1e3,
-            "m" => 6e4,
-            "h" => 36e5,
-            _ => return None,
-        };
-        total += number.parse::<f64>().ok()? * factor;
-    }
-    Some(total as i64)
+fn nanoseconds(text: &str) -> Option<i64> {
+    // Only zero needs no unit.
+    let text = if text == "0" { "0s" } else { text };
+    text.parse::<jiff::SignedDuration>().ok()?.as_nanos().try_into().ok()
 }
 
 /// A time as text of a fixed width in UTC, so that comparisons follow the clock.
@@ -148,25 +139,24 @@ fn instant(text: &str) -> Option<String> {
     Some(format!("{:.9}", text.parse::<jiff::Timestamp>().ok()?))
 }
 
-/// Some formats give a string another type. An unreadable one is null, which cannot be ordered.
-fn string(schema: &Value, text: &str) -> cel::Value {
-    let typed = match schema["format"].as_str() {
-        Some("duration") => milliseconds(text).map(cel::Value::Int),
+/// Some formats give a string another type.
+fn string(schema: &Value, text: &str) -> Option<cel::Value> {
+    match schema["format"].as_str() {
+        Some("duration") => nanoseconds(text).map(cel::Value::Int),
         Some("date-time") => instant(text).map(cel::Value::from),
         Some("date") => instant(&format!("{text}T00:00:00Z")).map(cel::Value::from),
         Some("byte") => BASE64_STANDARD.decode(text).ok().map(cel::Value::from),
         _ => Some(text.into()),
-    };
-    typed.unwrap_or(cel::Value::Null)
+    }
 }
 
 /// Converts a value to CEL, using the schema's types and escaped property names.
-fn to_cel(definitions: &dyn Definitions, schema: &Value, value: &Value) -> cel::Value {
+fn to_cel(definitions: &dyn Definitions, schema: &Value, value: &Value) -> Option<cel::Value> {
     let schema = definitions.resolved(schema);
     match value {
-        Value::Null => cel::Value::Null,
-        Value::Bool(b) => cel::Value::Bool(*b),
-        Value::Number(n) => number(schema, n),
+        Value::Null => Some(cel::Value::Null),
+        Value::Bool(b) => Some(cel::Value::Bool(*b)),
+        Value::Number(n) => Some(number(schema, n)),
         Value::String(text) => string(schema, text),
         Value::Array(elements) => list(definitions, &schema["items"], elements),
         Value::Object(map) => object(definitions, schema, map),
@@ -200,24 +190,30 @@ fn number(schema: &Value, number: &Number) -> cel::Value {
     }
 }
 
-fn list(definitions: &dyn Definitions, items: &Value, elements: &[Value]) -> cel::Value {
+fn list(definitions: &dyn Definitions, items: &Value, elements: &[Value]) -> Option<cel::Value> {
     let elements = elements.iter().map(|element| to_cel(definitions, items, element));
-    elements.collect::<Vec<_>>().into()
+    Some(elements.collect::<Option<Vec<_>>>()?.into())
 }
 
-fn object(definitions: &dyn Definitions, schema: &Value, map: &Map<String, Value>) -> cel::Value {
+fn object(
+    definitions: &dyn Definitions,
+    schema: &Value,
+    map: &Map<String, Value>,
+) -> Option<cel::Value> {
     let mut fields: HashMap<String, cel::Value> = map
         .iter()
         .map(|(name, inner)| match schema["properties"].get(name) {
-            Some(property) => (escape_name(name), to_cel(definitions, property, inner)),
-            None => (name.clone(), to_cel(definitions, &schema["additionalProperties"], inner)),
+            Some(property) => Some((escape_name(name), to_cel(definitions, property, inner)?)),
+            None => {
+                Some((name.clone(), to_cel(definitions, &schema["additionalProperties"], inner)?))
+            }
         })
-        .collect();
+        .collect::<Option<_>>()?;
     // Since Kubernetes 1.31, rules can also use reserved words without escaping.
     if let Some(namespace) = fields.get("__namespace__").cloned() {
         fields.insert("namespace".into(), namespace);
     }
-    fields.into()
+    Some(fields.into())
 }
 
 /// Escapes a property name as Kubernetes does (CRD documentation, "Validation rules").
@@ -281,6 +277,8 @@ mod tests {
             ("duration", "30s", "10m", "self.a < self.b && self.b == duration('600s')"),
             ("date-time", "2027-01-08T10:00:00+02:00", "2027-01-08T09:00:00.5Z", "self.a < self.b"),
             ("date", "2027-01-08", "2027-01-09", "self.a < timestamp('2027-01-08T00:00:01Z')"),
+            ("duration", "100us", "0.2ms", "self.a < self.b && self.a > duration('0')"),
+            ("duration", "-1h30m", "-1h", "self.a < self.b"),
             ("byte", "aGk=", "aGk=", "size(self.a) == 2"),
         ] {
             let faults = |rule: &str| {
@@ -296,6 +294,17 @@ mod tests {
             assert_eq!(faults(rule), [], "{rule}");
             assert!(matches!(faults(&format!("!({rule})"))[..], [Fault::Refused(..)]), "{rule}");
         }
+    }
+
+    #[test]
+    fn an_unsupported_duration_is_not_judged() {
+        let schema = json!({
+            "x-kubernetes-validations": [{ "rule": "self.a == duration('24h')" }],
+            "properties": { "a": { "type": "string", "format": "duration" } },
+        });
+        let mut out = Vec::new();
+        validate(&(), &schema, &json!({ "a": "1d" }), &mut out);
+        assert!(matches!(out[..], [Fault::NotEvaluated(..)]), "{out:?}");
     }
 
     #[test]
