@@ -38,7 +38,7 @@ pub(crate) fn release(changes: &mut [Change], [old, new]: [&Side; 2], [before, a
     }
 
     let needs = crate::compare::reading::needs::of(new);
-    let hand_over = HandOver { before, after, needs, addons: addons(old, before, after) };
+    let hand_over = HandOver { before, after, needs, addons: addons([old, new], [before, after]) };
     for change in changes.iter_mut() {
         change.is_released = leaves(change) && hand_over.becomes_existing(change);
     }
@@ -100,8 +100,8 @@ fn is_pruned(id: &ObjectId) -> bool {
     !is_addon && !protect::KINDS.contains(&&*id.kind)
 }
 
-fn addons(old: &Side, before: &Plan, after: &Plan) -> Vec<Addon> {
-    let releases = crate::compare::reading::releases::releases(old);
+fn addons([old, new]: [&Side; 2], [before, after]: [&Plan; 2]) -> Vec<Addon> {
+    let [releases, kept] = [old, new].map(crate::compare::reading::releases::releases);
     let subscriptions = old.objects("install/olm/subscriptions/operators.yaml");
     let distribution = Distribution::parse(&before.cluster.distribution).unwrap_or_default();
 
@@ -110,11 +110,16 @@ fn addons(old: &Side, before: &Plan, after: &Plan) -> Vec<Addon> {
         // The add-ons of the first wave belong to the cluster itself.
         let of_cluster = (operator.wave == Wave::PodNetwork).then_some(Existing::Kubernetes);
         let component = operator.existing.map(|(component, _)| component).or(of_cluster);
-        if !component.is_some_and(|component| after.has_existing(component)) {
+        let name = operator.chart.name;
+
+        // Nobody has asked to uninstall a Prometheus that only stops being a default.
+        let is_former_default = component == Some(Existing::Prometheus)
+            && before.has_all_extras_unasked()
+            && !kept.contains_key(name);
+        if !is_former_default && !component.is_some_and(|it| after.has_existing(it)) {
             continue;
         }
 
-        let name = operator.chart.name;
         let package = operator.catalogued(distribution).map(|listing| listing.package.name);
         let is_subscribed =
             subscriptions.iter().any(|subscription| Some(subscription.name()) == package);

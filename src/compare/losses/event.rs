@@ -42,11 +42,6 @@ pub enum Event {
         how: String,
         remedy: Option<String>,
     },
-    /// The pod that has the only copy is replaced. With `recurs`, the next pod has no volume.
-    Erased {
-        is_certain: bool,
-        recurs: bool,
-    },
 }
 
 impl Event {
@@ -54,11 +49,7 @@ impl Event {
     pub fn is_certain(&self) -> bool {
         !matches!(
             self,
-            Self::NewImage { .. }
-                | Self::Incomparable
-                | Self::Leaves(_)
-                | Self::Refuses { .. }
-                | Self::Erased { is_certain: false, .. }
+            Self::NewImage { .. } | Self::Incomparable | Self::Leaves(_) | Self::Refuses { .. }
         )
     }
 
@@ -92,10 +83,6 @@ impl Event {
                 format!("may no longer accept {pods} ({})", some_of(hosts))
             }
             Self::Changes { how, .. } => how.clone(),
-            Self::Erased { is_certain: true, .. } => {
-                "is erased, because its pod is replaced".into()
-            }
-            Self::Erased { .. } => "is erased if its pod runs on a host that is drained".into(),
         }
     }
 }
@@ -121,12 +108,6 @@ impl fmt::Display for Event {
                 some_of(moves)
             ),
             Self::Changes { how, remedy: Some(edit) } => write!(f, "{how}; to keep it, {edit}"),
-            Self::Erased { recurs: true, .. } => write!(
-                f,
-                "{}; to end such losses, set `metrics = true` on a storage that is not a file \
-                 server",
-                self.stored()
-            ),
             _ => f.write_str(&self.stored()),
         }
     }

@@ -11,6 +11,8 @@ pub(super) mod checkpoints;
 mod cron;
 mod eligibility;
 mod event;
+#[cfg(not(target_arch = "wasm32"))]
+mod extras;
 mod facts;
 mod flows;
 mod grants;
@@ -83,7 +85,7 @@ pub(super) fn between(
     losses.extend(charts::losses(old, new));
     losses.extend(checkpoints::losses(old, new));
     losses.extend(pod_network::loss(old, new));
-    losses.extend(metrics::loss(old, new, changes));
+    losses.extend(metrics::loss(old, new));
     losses.extend(flows::losses(old, new));
     // Within a topic, what is gone comes before what is reduced.
     losses.order_by_key(|lost| (lost.topic.clone(), lost.new.is_some()));

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::event::Event;
 use super::facts::{Lost, Topic};
 use super::world::{World, descendants, items};
-use super::{Loss, flows, openings};
+use super::{Loss, extras, flows, openings};
 use crate::compare::differences::tables;
 use crate::compare::reading::releases::releases;
 use crate::compare::reading::{ADDRESSES, EKSCTL, List};
@@ -26,6 +26,7 @@ impl Comparison {
         let worlds = [0, 1].map(|age| World::new(&objects[age], sides[age], plans[age]));
 
         let mut found = Vec::from_iter(wider_access(&worlds, self));
+        found.extend(extras::dropped_by_upgrade(&worlds));
         found.extend(billed_nodes(sides));
         found.extend(forwarding_modes(&worlds));
 

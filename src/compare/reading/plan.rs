@@ -27,7 +27,7 @@ pub struct Plan {
     pub(crate) admission_plugins: String,
     /// Empty in plans before 0.8.0.
     pub(crate) existing: Vec<String>,
-    /// `None` if the design allows all extras.
+    /// `None` in plans before 0.13.0 that list no extras, and so have all of them.
     extras: Option<Vec<String>>,
     pub cluster: Cluster,
     pub hosts: Vec<Host>,
@@ -328,6 +328,11 @@ pub(crate) struct DraDevice {
 impl Plan {
     pub(crate) fn allows(&self, extra: Extra) -> bool {
         self.extras.as_ref().is_none_or(|all| all.iter().any(|name| name == extra.as_str()))
+    }
+
+    /// Whether the plan has an extra only because its release added all of them by default.
+    pub(crate) fn has_all_extras_unasked(&self) -> bool {
+        self.extras.is_none()
     }
 
     pub(crate) fn has_existing(&self, component: Existing) -> bool {

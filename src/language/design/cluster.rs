@@ -44,9 +44,10 @@ shape! {
             them, but does not install or change them. `kubernetes` covers the hosts, the control \
             plane and the pod network.";
         #[serde(skip_serializing_if = "Option::is_none")]
-        later extras: StatedWords<Extra> = "all of them", "What the bundle may add although the \
-            design does not ask for it. With `[]`, it has only what the design states, and what \
-            that needs in order to work.";
+        later extras: StatedWords<Extra> = "network_policies, hardening, limits and tuning; all \
+            but monitoring if the bundle installs Kubernetes",
+            "What the bundle may add although the design does not ask for it. With `[]`, it has \
+            only what the design states, and what that needs in order to work.";
         #[serde(skip_serializing_if = "Vec::is_empty")]
         filled namespaces: Texts, "The only namespaces that you may change, if you are a tenant. \
             Extras stay inside them, and anything else outside them is an error.";
@@ -156,7 +157,7 @@ shape! {
 }
 
 shape! {
-    Observability = "observability", "Metrics and alerts." {
+    Observability = "observability", "Asks for metrics and alerts." {
         default enabled: Bool = "true", "Install Prometheus, exporters and alert rules.";
         default retention: Time = "15d", "How long metrics are kept.";
     }

@@ -3,7 +3,8 @@
 //! An addition is generated if `extras` allows it, or if the design states something that needs it.
 //! Whatever is not in this table is stated or needed. tests/EVIDENCE.md lists both kinds.
 
-use super::{Cluster, Design, Extra, PodSecurity, Workload};
+use super::{Cluster, Component, Design, Extra, PodSecurity, Word as _, Workload};
+use crate::support::versions::PROMETHEUS;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Addition {
@@ -93,7 +94,12 @@ impl Addition {
                     || design.workloads.iter().any(|workload| !workload.autoscale().is_empty())
             }
             Self::Alerts => {
+                // Values for the chart ask for it, unless `extras` decides.
+                let has_values = cluster.extras.is_none()
+                    && design.addons.iter().any(|it| it.enabled && it.name == PROMETHEUS.name);
+
                 is_stated("observability")
+                    || has_values
                     || cluster.alerts.is_some()
                     || design.storages.iter().any(|storage| storage.holds_metrics)
             }
@@ -129,18 +135,40 @@ impl Extra {
 }
 
 impl Cluster {
+    /// Whether `extras` lists the extra, or else whether it is a default.
+    fn has_extra(&self, extra: Extra) -> bool {
+        if let Some(stated) = &self.extras {
+            return stated.contains(&extra);
+        }
+
+        match extra {
+            // These concern only the bundle's own pods and namespaces.
+            Extra::NetworkPolicies | Extra::Hardening | Extra::Limits | Extra::Tuning => true,
+            // These act on the whole cluster, or grant access to it.
+            Extra::Priorities | Extra::Health | Extra::Acceptance | Extra::Users => {
+                self.supplier(Component::Kubernetes).is_bundle()
+            }
+            Extra::Monitoring => false,
+        }
+    }
+
+    /// The stated extras, or else the default ones.
+    pub(crate) fn allowed_extras(&self) -> Vec<Extra> {
+        Extra::ALL.iter().copied().filter(|extra| self.has_extra(*extra)).collect()
+    }
+
     pub(super) fn allows(&self, addition: Addition) -> bool {
         let is_cluster_wide = matches!(
             addition,
             Addition::PodPriorities | Addition::JobPriorities | Addition::AcceptanceTests
         );
         let installs_prometheus = matches!(addition, Addition::Metrics | Addition::Alerts)
-            && self.supplier(super::Component::Prometheus).is_bundle();
+            && self.supplier(Component::Prometheus).is_bundle();
         if self.is_of_tenant() && (is_cluster_wide || installs_prometheus) {
             return false;
         }
 
-        self.extras.as_ref().is_none_or(|extras| extras.contains(&addition.extra()))
+        self.has_extra(addition.extra())
     }
 }
 
@@ -154,6 +182,11 @@ impl Design {
     /// because it lets people into the namespace whom the administrator does not trust.
     pub(crate) fn adds_to_queues(&self, addition: Addition) -> bool {
         self.adds(addition) || self.adds(Addition::UserAccess)
+    }
+
+    /// Whether etcd serves its metrics to other hosts. An autoscaler must not restart it for that.
+    pub(crate) fn exposes_etcd_metrics(&self) -> bool {
+        self.cluster.observability && self.adds(Addition::Alerts)
     }
 
     /// Whether the bundle puts alert rules and dashboards into the namespace of Prometheus.

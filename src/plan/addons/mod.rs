@@ -150,9 +150,9 @@ impl Addons {
             .extend(traefik.map(|gateway| Release::new("traefik", gateway.at.source.to_string())));
         addons.read_declarations(c, lang);
 
-        if addons.find(versions::PROMETHEUS.name).is_some() {
-            addons.diagnostics.extend(operators::prometheus::ignored_storage(c));
-        }
+        let prometheus = addons.find(versions::PROMETHEUS.name);
+        let of_volume = prometheus.and_then(|it| operators::prometheus::check_volume(c, it));
+        addons.diagnostics.extend(of_volume);
 
         addons.releases.order_by_key(|release| operators::position(&release.chart.name));
         for index in 0..addons.releases.len() {

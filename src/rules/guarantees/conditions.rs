@@ -16,7 +16,6 @@ use crate::plan::flows::Isolated;
 use crate::plan::simulate::shutdown;
 use crate::rules::Context;
 use crate::rules::connectivity::unauthenticated_endpoint::RULE as UNAUTHENTICATED;
-use crate::rules::kubernetes::ephemeral_metrics::RULE as EPHEMERAL_METRICS;
 use crate::rules::kubernetes::weakened_security::RULE as WEAKENED;
 use crate::rules::programs::Command;
 use crate::support::base::k8s_quantity::quantity;
@@ -256,18 +255,9 @@ pub fn shorter_history(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
         let broken = promise.broken("the bundle does not install Prometheus");
         return Some(broken.help("configure your Prometheus, and remove the field"));
     };
-    if !server["remoteWrite"].is_null() {
+    // AIC1420 reports a Prometheus without a volume.
+    if !server["remoteWrite"].is_null() || server["storageSpec"]["emptyDir"].is_object() {
         return None;
-    }
-
-    if server["storageSpec"]["emptyDir"].is_object() {
-        let found =
-            EPHEMERAL_METRICS.diagnostic("Prometheus loses its metrics when its node is drained");
-        return Some(
-            found
-                .at(promise.at, "but the metrics are in an `emptyDir`")
-                .help("set `metrics = true` on a storage that is not a file server"),
-        );
     }
 
     let seconds = server["retention"].as_str().and_then(super::enforcers::seconds);

@@ -3,7 +3,7 @@ use crate::support::base::Severity;
 
 pub static RULE: Rule = Rule {
     code: "AIC1420",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "Prometheus has no persistent volume",
     check: Check::Addons,
     in_yaml: Unwritable("addon"),

@@ -4,7 +4,7 @@ pub(super) mod addon_capacity;
 pub(super) mod addon_override;
 mod cloud_provider_limit;
 pub(super) mod cloud_region;
-pub(super) mod ephemeral_metrics;
+mod ephemeral_metrics;
 pub(super) mod invalid_addon;
 pub(super) mod invalid_patch;
 pub(super) mod invalid_site_setting;

@@ -1,11 +1,9 @@
-use crate::language::design::{
-    Addition, Component, Extra, Scheduler, Word as _, Workload, WorkloadWord,
-};
+use crate::language::design::{Addition, Component, Workload, WorkloadWord};
 use crate::plan::namespaces::owners;
 use crate::rules::checks::named_checks;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::OnlyWritten, Rule};
 use crate::support::base::Span;
-use crate::support::base::names::{list_of, some_of};
+use crate::support::base::names::some_of;
 use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
@@ -20,8 +18,6 @@ pub static RULE: Rule = Rule {
 };
 
 named_checks! {
-    UNSTATED_EXTRAS = "unstated-extras", "an existing cluster gets all extras, because the design \
-        lists none";
     ADDED_ALLOW_RULES = "added-allow-rules", "NetworkPolicies open an existing namespace";
     NO_PREEMPTION = "no-preemption", "pods cannot preempt the filler pods of an existing cluster";
 }
@@ -36,65 +32,8 @@ fn check(cx: &Context, report: &mut Report) {
         return;
     }
 
-    let opened = opened_namespaces(cx);
-    let waiting = workload_without_preemption(cx);
-    if let Some(mut warning) = unstated_extras(cx) {
-        if !opened.is_empty() {
-            warning = warning.note(format!("in {}, {RULES_ADD_UP}", some_of(&opened)));
-        }
-        if waiting.is_some() {
-            warning = warning.note(format!("the priorities never preempt, so {FILLERS_STAY}"));
-        }
-        report.push(warning);
-        return;
-    }
-
-    report.extend(allow_rules(cx, &opened));
-    report.extend(waiting.map(|workload| no_preemption(cx, workload)));
-}
-
-fn unstated_extras(cx: &Context) -> Option<Diagnostic> {
-    let cluster = &cx.design.cluster;
-    let is_open_question =
-        cluster.supplier(Component::Kubernetes).is_owner() && cluster.extras.is_none();
-    if !is_open_question {
-        return None;
-    }
-
-    let mut added = Extra::ALL.to_vec();
-    added.retain(|extra| has_effect(cx, *extra));
-    let names = Vec::from_iter(added.iter().map(|extra| format!("`{extra}`")));
-    let message = format!("the bundle adds the extras {} unasked", list_of(&names, "and"));
-
-    // No edit is offered, because it would remove protections from a running cluster.
-    let mut warning = UNSTATED_EXTRAS
-        .diagnostic(cluster.at.field("existing"), message)
-        .help("set `extras = []` in the cluster, or list the extras that you want");
-    for extra in added {
-        warning = warning.note(format!("`{extra}`: {}", extra.summary()));
-    }
-    Some(warning)
-}
-
-fn has_effect(cx: &Context, extra: Extra) -> bool {
-    let (design, cluster) = (cx.design, &cx.design.cluster);
-    let has_queues = !design.queues.is_empty();
-    let has_pods = generated_workloads(cx).next().is_some();
-
-    match extra {
-        Extra::Priorities | Extra::Acceptance if cluster.is_of_tenant() => false,
-        Extra::NetworkPolicies | Extra::Hardening => has_queues || !design.workloads.is_empty(),
-        Extra::Limits => has_queues || has_pods,
-        Extra::Priorities => {
-            has_pods && cluster.supplier(Component::PriorityClasses).is_bundle()
-                || has_queues && cluster.scheduler == Scheduler::Kueue
-        }
-        Extra::Monitoring => cluster.observability,
-        Extra::Tuning => has_pods,
-        Extra::Acceptance => true,
-        Extra::Users => has_queues,
-        Extra::Health => design.pools.ids().into_iter().any(|pool| design.watches_gpus(pool)),
-    }
+    report.extend(allow_rules(cx, &opened_namespaces(cx)));
+    report.extend(workload_without_preemption(cx).map(|workload| no_preemption(cx, workload)));
 }
 
 fn generated_workloads<'a>(cx: &Context<'a>) -> impl Iterator<Item = &'a Workload> {

@@ -353,7 +353,7 @@ fn unresolved_subdomain(cx: &Context, group: &ManifestPods) -> Option<Diagnostic
 
 fn unscraped(cx: &Context, workload: &Workload) -> Option<Diagnostic> {
     let design = cx.design;
-    // Only a design that asks for monitoring expects it. For the others, the bundle has a note.
+    // A design that lists the extra expects all metrics. For the others, the bundle has a note.
     if design.cluster.extras.is_none() || !is_unscraped_server(design, workload) {
         return None;
     }

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use crate::generate::Compilation;
 use crate::generate::lower::recoveries::recoveries;
 use crate::language::design::PoolRole;
-use crate::language::design::{Component, Extra, Origin, ShapeWord, Word as _};
+use crate::language::design::{Component, Extra, Origin, ShapeWord};
 use crate::plan::choices::{Choice, Kind};
 use crate::plan::topology::Tier;
 use crate::support::base::compact::set_of;
@@ -154,8 +154,9 @@ impl Defaults<'_> {
             self.word("Scheduler", (at, "scheduler"), cluster.scheduler);
         }
 
-        let text = "All, including NetworkPolicies, Pod Security and monitoring".into();
-        let all = Some(format!("[{}]", Extra::WORDS.join(", ")));
+        let names = Vec::from_iter(cluster.allowed_extras().into_iter().map(Extra::as_str));
+        let quoted = Vec::from_iter(names.iter().map(|name| format!("`{name}`")));
+        let (text, all) = (quoted.join(", "), Some(format!("[{}]", names.join(", "))));
         self.add("Extras", (at, "extras"), text, all);
     }
 

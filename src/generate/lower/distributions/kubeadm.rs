@@ -206,7 +206,7 @@ fn local_etcd(files: &Files) -> Etcd {
 
     // All hosts share this configuration, and the kubelet expands the variable. kubeadm derives the
     // probes from the first URL. Source: kubeadm, `GetEtcdProbeEndpoint`.
-    if design.cluster.observability {
+    if design.exposes_etcd_metrics() {
         let is_ipv6 =
             design.node_network().is_some_and(|id| design.networks[id].cidr.addr().is_ipv6());
         let urls = match is_ipv6 {
@@ -270,7 +270,7 @@ fn with_etcd_comments(files: &Files, document: Document) -> Document {
                 the quota."
             ),
         )
-        .because(
+        .because_if_set(
             "/etcd/local/extraArgs/listen-metrics-urls",
             "Serve metrics without a client certificate. The client port still requires a \
             certificate.",

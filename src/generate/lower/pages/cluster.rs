@@ -138,7 +138,10 @@ impl Page<'_> {
 
     fn recovery(&self) -> String {
         let table = super::recovery::table(self.c, self.files);
-        table + self.release + &super::recovery::unprotected_data(self.c)
+        table
+            + self.release
+            + super::recovery::missing_alerts(self.c)
+            + super::recovery::unprotected_data(self.c)
     }
 
     fn networks(&self) -> String {

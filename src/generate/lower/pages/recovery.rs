@@ -90,25 +90,28 @@ fn result(row: &Row) -> &'static str {
     }
 }
 
-/// The data of the cluster itself that a failure can erase.
-pub(super) fn unprotected_data(c: &Compilation) -> String {
-    let mut out = String::new();
-    if c.addons.releases.iter().any(|release| release.has_ephemeral_metrics()) {
-        out += "\n**Prometheus has no volume,** so it loses its metrics whenever its pod is \
-            replaced. To keep them, set `metrics = true` on a storage that is not a file server.\n";
+/// Says so if no failure raises an alert.
+pub(super) fn missing_alerts(c: &Compilation) -> &'static str {
+    if c.design.has_alert_rules() {
+        return "";
     }
+    "\n**Nothing in this bundle alerts** if a GPU, a host or a job fails. For alert rules and \
+    dashboards, add `observability {}` to the cluster.\n"
+}
 
-    let Some(plane) = &c.design.control_plane else { return out };
+/// The data of the cluster itself that a failure can erase.
+pub(super) fn unprotected_data(c: &Compilation) -> &'static str {
+    let Some(plane) = &c.design.control_plane else { return "" };
     if !c.design.installs_cluster() || plane.backup.is_some() {
-        return out;
+        return "";
     }
 
     let has_snapshots = !c.design.cluster.distribution.has(Capability::ImmutableHosts)
         && !plane.has_etcd_elsewhere();
     if !has_snapshots {
-        return out + "\n**The bundle takes no snapshot of etcd.**\n";
+        return "\n**The bundle takes no snapshot of etcd.**\n";
     }
-    out + "\n**The snapshots of etcd stay on the control plane hosts.** For a copy elsewhere, set \
+    "\n**The snapshots of etcd stay on the control plane hosts.** For a copy elsewhere, set \
         `etcd { backup }` in `control_plane`.\n"
 }
 

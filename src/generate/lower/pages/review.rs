@@ -87,9 +87,7 @@ fn objects_in(c: &Compilation, artifacts: &Artifacts, folder: Folder) -> Option<
 }
 
 fn extras(c: &Compilation) -> String {
-    let Some(extras) = &c.design.cluster.extras else {
-        return "The design has no `extras`, so the bundle adds all of them.".into();
-    };
+    let extras = c.design.cluster.allowed_extras();
     if extras.is_empty() {
         return "The bundle has only what the design states or needs.".into();
     }

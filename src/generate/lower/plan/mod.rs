@@ -60,9 +60,8 @@ pub struct Plan<'a> {
     /// The components that the cluster has, with those that others imply.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     existing: Vec<design::Existing>,
-    /// Omitted if the design has no such field, which allows all extras.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    extras: Option<&'a [design::Extra]>,
+    /// The stated extras, or else the default ones.
+    extras: Vec<design::Extra>,
     #[serde(serialize_with = "hosts")]
     hosts: &'a Compilation,
     machines: Vec<machines::Machine>,
@@ -449,7 +448,7 @@ pub fn plan(c: &Compilation) -> Plan<'_> {
     Plan {
         format: 1,
         existing: existing(&c.design.cluster),
-        extras: c.design.cluster.extras.as_deref(),
+        extras: c.design.cluster.allowed_extras(),
         aic: crate::language::design::Minor::CURRENT.to_string(),
         single_points_of_failure: single_points(c),
         choices: super::choices_of(c),

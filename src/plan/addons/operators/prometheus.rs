@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{Existing, Operator, Wave, replicas};
 use super::{Size, size};
 use crate::language::design::{
-    self, Capability, Gitops, PartKind, Storage, StorageWord, TaintEffect,
+    self, Addition, Capability, Gitops, PartKind, Storage, StorageWord, Suggest as _, TaintEffect,
 };
 use crate::plan::addons::{Context, Release};
 use crate::support::base::Diagnostic;
@@ -58,6 +58,7 @@ fn values(c: &Context) -> Value {
     let component = scraped(&servers, json!({ "endpoints": servers }));
     // etcd may run on separate hosts.
     let members = control_plane.map_or(&[][..], |cp| &cp.etcd_hosts);
+    let members = if c.design.exposes_etcd_metrics() { members } else { &[] };
     let members = c.topology.node_addresses(c.design, members);
     let etcd = json!({
         "enabled": true, "endpoints": members, "service": { "port": 2381, "targetPort": 2381 }
@@ -188,7 +189,9 @@ fn server(c: &Context) -> Value {
 }
 
 fn retention(design: &design::Design) -> String {
-    let Some(time) = design.cluster.retention else { return "15d".into() };
+    // An empty `observability` block must not change the pod.
+    let stated = design.cluster.at.set("observability.retention").and(design.cluster.retention);
+    let Some(time) = stated else { return "15d".into() };
 
     // Prometheus reads no fractions.
     match time.value.ceil().to_integer() {
@@ -234,16 +237,50 @@ fn serves_every_node(c: &Context, storage: &Storage, part: usize) -> bool {
             .is_none_or(|network| hosts.all(|host| c.topology.address_on(*host, network).is_some()))
 }
 
-impl Release {
-    /// Whether the final values keep the metrics of Prometheus only in its pod.
-    pub(crate) fn has_ephemeral_metrics(&self) -> bool {
-        let server = &self.values["prometheus"]["prometheusSpec"];
-        server["storageSpec"]["emptyDir"].is_object() && server["remoteWrite"].is_null()
+/// Reports a Prometheus without a volume, or else a storage whose `metrics` has no effect.
+pub(in crate::plan::addons) fn check_volume(c: &Context, release: &Release) -> Option<Diagnostic> {
+    let server = &release.values["prometheus"]["prometheusSpec"];
+    let keeps_metrics_in_pod =
+        server["storageSpec"]["emptyDir"].is_object() && server["remoteWrite"].is_null();
+
+    // An autoscaler alone reads only the latest values.
+    if keeps_metrics_in_pod && c.design.adds(Addition::Alerts) {
+        return Some(missing_volume(c, release));
     }
+    ignored_storage(c)
 }
 
-/// Reports a storage whose `metrics` has no effect.
-pub(in crate::plan::addons) fn ignored_storage(c: &Context) -> Option<Diagnostic> {
+fn missing_volume(c: &Context, release: &Release) -> Diagnostic {
+    let (cluster, storages) = (&c.design.cluster, &c.design.storages);
+    let unsuitable = storages.iter().find(|storage| storage.holds_metrics);
+    let request = ["observability", "alerts", "extras"]
+        .into_iter()
+        .find_map(|field| cluster.at.set(field))
+        .or(unsuitable.map(|storage| storage.at.field("metrics")))
+        .unwrap_or(release.span);
+
+    let error = Diagnostic::error("AIC1420", "Prometheus has no volume for its metrics")
+        .at(request, "asks for monitoring")
+        .why("each drain or upgrade replaces the pod, which erases the history");
+
+    // The user's Helm values have replaced a volume that the bundle would provide.
+    if claim(c).is_some() {
+        return error.help("remove the Helm value `storageSpec`");
+    }
+
+    let error = match storages.iter().find(|storage| can_hold_metrics(storage)) {
+        _ if unsuitable.is_some() => error
+            .help("move `metrics = true` to a storage that creates volumes, and is no file server"),
+        Some(storage) => error.suggest(storage.at.edit("metrics", true)),
+        None => error.declare_after(cluster.at.whole, LOCAL_VOLUME),
+    };
+    error.or("accept the loss with `@allow(ephemeral-metrics, \"reason\")`")
+}
+
+/// A storage that works in every cluster, and does not become its default class.
+const LOCAL_VOLUME: &str = "storage node_disk : local_path { metrics = true, default = false }";
+
+fn ignored_storage(c: &Context) -> Option<Diagnostic> {
     let used = metrics_storage(c).map(|(storage, _)| &storage.name);
     let mut storages = c.design.storages.iter();
     let ignored = storages.find(|storage| storage.holds_metrics && Some(&storage.name) != used)?;
