@@ -39,6 +39,11 @@ impl Design {
         self.pools.iter().flat_map(|pool| &pool.hosts).chain(servers).copied()
     }
 
+    /// The hosts of the control plane and of storages have implicit pools.
+    pub(crate) fn count_nodes(&self) -> usize {
+        self.pools.iter().map(|pool| pool.hosts.len()).sum()
+    }
+
     /// The networks that can be the node network, if the design names none.
     pub(crate) fn node_network_candidates(&self) -> Vec<NetworkId> {
         let fabric = |id: &NetworkId| &self.fabrics[self.networks[*id].fabric];

@@ -222,7 +222,7 @@ impl Builder<'_> {
             return;
         }
 
-        let subnets = (2 * design.hosts.len()).next_power_of_two().max(16);
+        let subnets = (2 * design.count_nodes()).next_power_of_two().max(16);
         for subnet in pods.subnets(24).into_iter().flatten().take(subnets) {
             let node_range = IpNet::new_assert(subnet.addr(), 31);
             self.allow(

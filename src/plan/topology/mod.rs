@@ -382,8 +382,10 @@ impl Topology {
     /// Returns the distinct interface names on the node network, sorted.
     pub fn node_interfaces(&self, design: &Design) -> Vec<String> {
         let networks = self.node_networks(design);
-        let addresses = self.addresses.iter().filter(|a| networks.contains(&a.network));
-        let mut out: Vec<String> = addresses.map(|a| a.interface.clone()).collect();
+        // A file server or a host in no pool can have other names on the same network.
+        let addresses = design.node_hosts().flat_map(|host| self.addresses_of_host(host));
+        let on_node_network = addresses.filter(|a| networks.contains(&a.network));
+        let mut out: Vec<String> = on_node_network.map(|a| a.interface.clone()).collect();
         out.sort();
         out.dedup();
         out

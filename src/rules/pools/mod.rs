@@ -19,6 +19,7 @@ pub(super) mod too_many_numa_nodes;
 pub(super) mod uneven_numa;
 pub(super) mod unkeepable;
 pub(super) mod unpinned_cpus;
+mod unpooled_gpus;
 pub(super) mod unwritten_firmware;
 
 use super::{Context, Rule};
@@ -46,6 +47,7 @@ pub static RULES: &[&Rule] = &[
     &unkeepable::RULE,
     &unwritten_firmware::RULE,
     &unpinned_cpus::RULE,
+    &unpooled_gpus::RULE,
 ];
 
 fn threads_per_core(cx: &Context, pool: &Pool) -> i64 {

@@ -47,16 +47,18 @@ pub(crate) fn sentence(c: &Compilation) -> String {
         if cluster.supplier(Component::Kubernetes).is_owner() { "an existing" } else { "a" };
     let bound = if design.pools.iter().any(|pool| design.scales(pool)) { "up to " } else { "" };
 
+    let others = OtherHosts::of(c);
     let mut out = format!(
         "`{}` is {article} Kubernetes {} cluster of {bound}{} and {}",
         cluster.name,
         cluster.kubernetes,
-        count_of(totals.hosts, "host"),
-        count_of(totals.gpus, "GPU"),
+        count_of(totals.hosts - others.hosts, "host"),
+        count_of(totals.gpus - others.gpus, "GPU"),
     );
     if totals.racks > 0 {
         let _ = write!(out, " in {}", count_of(totals.racks, "rack"));
     }
+    out.extend(others.sentence());
     let is_rented = cluster.supplier(Component::Hosts).is_distribution();
     if !is_rented && totals.load.power.value > 0.into() {
         let _ = write!(out, ". At full load, it draws {}", totals.load.power_text());
@@ -71,6 +73,43 @@ pub(crate) fn sentence(c: &Compilation) -> String {
         );
     }
     out + ".\n"
+}
+
+/// The hosts that are in no pool, and so are no nodes.
+#[derive(Default)]
+struct OtherHosts {
+    hosts: usize,
+    gpus: usize,
+}
+
+impl OtherHosts {
+    fn of(c: &Compilation) -> Self {
+        let (design, mut others) = (&c.design, Self::default());
+        // A design without pools plans only hardware.
+        if design.pools.is_empty() {
+            return others;
+        }
+
+        // The GPUs of a hypervisor reach the cluster through its virtual machines.
+        let hypervisors = set_of(design.hosts.iter().filter_map(|host| host.machine));
+        for (id, host) in design.hosts.with_ids() {
+            if c.nodes.pool_of_host[id].is_none() {
+                others.hosts += 1;
+                if host.machine.is_none() && !hypervisors.contains(&id) {
+                    others.gpus += host.system.gpus().count();
+                }
+            }
+        }
+        others
+    }
+
+    fn sentence(&self) -> Option<String> {
+        let mut hosts = count_of(self.hosts, "host");
+        if self.gpus > 0 {
+            hosts += &format!(" with {}", count_of(self.gpus, "GPU"));
+        }
+        (self.hosts > 0).then(|| format!(". Outside its pools, the design has {hosts}"))
+    }
 }
 
 impl Page<'_> {

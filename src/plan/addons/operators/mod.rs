@@ -362,7 +362,7 @@ enum Size {
 }
 
 fn size(c: &Context) -> Size {
-    match c.design.hosts.len() {
+    match c.design.count_nodes() {
         0..=16 => Size::Small,
         17..=128 => Size::Medium,
         129..=1024 => Size::Large,

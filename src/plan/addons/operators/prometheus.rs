@@ -299,8 +299,7 @@ pub(crate) fn history_size(design: &design::Design) -> Option<i128> {
     const SCRAPE_SECONDS: i128 = 30;
 
     design.cluster.at.set("observability.retention")?;
-    let nodes: usize = design.pools.iter().map(|pool| pool.hosts.len()).sum();
-    let series = 50_000 + 4_000 * nodes as i128;
+    let series = 50_000 + 4_000 * design.count_nodes() as i128;
     let samples = design.cluster.retention?.whole().min(1 << 32) / SCRAPE_SECONDS * series;
     Some(((samples * BYTES_PER_SAMPLE) >> 30) + 1)
 }
