@@ -20,6 +20,8 @@ pub struct Plan {
     #[serde(default)]
     rail_networks: Vec<RailNetwork>,
     pub(crate) format: u32,
+    /// The minor version that wrote the plan. Empty in plans before 0.12.0.
+    aic: String,
     /// Empty in plans before 0.6.0.
     pub(crate) machines: Vec<crate::generate::lower::plan::machines::Machine>,
     pub(crate) dra_devices: Vec<DraDevices>,
@@ -333,6 +335,11 @@ impl Plan {
     /// Whether the plan has an extra only because its release added all of them by default.
     pub(crate) fn has_all_extras_unasked(&self) -> bool {
         self.extras.is_none()
+    }
+
+    /// Whether the bundle has only sentences for the settings of hosts that it does not install.
+    pub(crate) fn lacks_site_settings(&self) -> bool {
+        matches!(&*self.aic, "" | "0.12")
     }
 
     pub(crate) fn has_existing(&self, component: Existing) -> bool {

@@ -86,7 +86,10 @@ pub(crate) fn choices_of(c: &Compilation) -> &[Choice] {
 pub(crate) fn patched(c: &Compilation) -> (Artifacts, patches::Applied) {
     let (cluster, mut artifacts) = (&c.design.cluster, Artifacts::default());
 
-    // The generators.
+    // The generators. The nodes get only the labels that earlier files select.
+    if cluster.supplier(Component::Kubernetes).is_owner() {
+        distributions::lower_host_settings(c, &mut artifacts);
+    }
     kubernetes::lower(c, &mut artifacts);
     artifacts.waits = artifacts::waits::Waits::of(c, &artifacts, || needs::secrets::named(c));
     install::lower(c, &mut artifacts);

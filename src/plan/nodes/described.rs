@@ -3,8 +3,10 @@
 use crate::k8s::manifests::{ASKED, Manifest};
 use crate::language::design::devices::Agent;
 use crate::language::design::{
-    Addition, Component, Design, HostId, Manager, NumaPolicy, Pool, PoolId, Runtime,
+    Addition, Capability, Component, Design, HostId, Manager, NumaPolicy, Pool, PoolId, Runtime,
 };
+
+const HOST_SETTINGS: [&str; 7] = ["max_pods", "cpu", "memory", "numa", "os", "hugepages", "rdma"];
 
 /// Sets [`Pool::is_only_described`].
 pub(crate) fn mark(design: &mut Design, manifests: &[Manifest]) {
@@ -33,7 +35,13 @@ fn asks_for_setting(design: &Design, pool: &Pool) -> bool {
     let has_own =
         |host: HostId| !design.hosts[host].labels.is_empty() || !design.is_in_service(host);
 
-    !pool.labels.is_empty()
+    // OpenShift applies host settings to the nodes that have the pool's label.
+    let states_host_setting = HOST_SETTINGS.iter().any(|field| pool.at.set(field).is_some());
+    let needs_label =
+        states_host_setting && design.cluster.distribution.has(Capability::OperatorCatalog);
+
+    needs_label
+        || !pool.labels.is_empty()
         || pool.runtime != Runtime::Default
         || pool.cache_images
         || [pool.cpu_manager, pool.memory_manager].contains(&Manager::Static)

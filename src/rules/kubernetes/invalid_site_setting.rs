@@ -149,7 +149,7 @@ fn pool_cases(cluster: &Cluster, pool: &Pool) -> [Case; 8] {
     };
     [
         (
-            !cluster.supplier(Component::Hosts).is_bundle(),
+            cluster.supplier(Component::Hosts).is_distribution(),
             "os",
             "has an `os` block, but the bundle does not configure its hosts",
             "change the node image, or use a `patch` for the files in `cluster/`",

@@ -1,6 +1,6 @@
 use std::collections::BTreeSet;
 
-use crate::language::design::{Existing, Host, Manager, Pool, PoolRole, Suggest as _};
+use crate::language::design::{Host, Manager, Pool, PoolRole, Suggest as _};
 use crate::plan::simulate::topology_manager::reserved_cores;
 use crate::plan::topology::host::cpus;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, cores, manifests, report_all};
@@ -75,9 +75,7 @@ fn nothing_left(pool: &Pool, host: &Host) -> Diagnostic {
 
 /// The hosts of a pool share one list of reserved CPUs, which is that of the first host.
 fn split_core(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
-    if pool.cpu_manager != Manager::Static
-        || cx.design.cluster.existing.contains(&Existing::Kubernetes)
-    {
+    if pool.cpu_manager != Manager::Static {
         return None;
     }
 

@@ -5,6 +5,9 @@ use super::folder::Folder;
 pub const PLAN: &str = "plan.json";
 pub const KUSTOMIZATION: &str = "kustomization.yaml";
 
+/// This file is YAML, but the kubelet ignores a drop-in with another extension.
+pub const KUBELET_DROP_IN: &str = "kubelet.conf";
+
 /// The directory of rendered Helm charts. It exists only during a comparison.
 pub const RENDERED: &str = "kubernetes/charts/";
 
@@ -173,7 +176,8 @@ impl<'a> BundlePath<'a> {
     /// Whether the file is valid YAML. Helm templates and the user's host files need not be.
     pub fn has_documents(self) -> bool {
         let is_copied = self.is_local_chart() || self.is_users_host_file();
-        self.holds_objects() || self.0.ends_with(".yaml") && !is_copied && !self.is_derived()
+        let is_yaml = self.0.ends_with(".yaml") || self.file_name() == KUBELET_DROP_IN;
+        self.holds_objects() || is_yaml && !is_copied && !self.is_derived()
     }
 
     /// Whether a comparison learns nothing from the file that other files do not say.

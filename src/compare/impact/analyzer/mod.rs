@@ -32,8 +32,8 @@ use crate::compare::reading::provenance::{Override, Provenance};
 use crate::compare::{Alias, Change, ChangeKind, Impact, Plan, Side, Texts, Touched};
 use crate::k8s::manifests::identity::ObjectId;
 use crate::k8s::manifests::kinds;
-use crate::language::design::Capability;
 use crate::language::design::distributions::K3S_CLASS;
+use crate::language::design::{Capability, Existing};
 use crate::support::base::bundle_path::{Area, BundlePath, PLAN};
 
 use crate::support::base::folder::Folder;
@@ -122,6 +122,7 @@ pub(crate) fn changes(
     let mut unchanged = files_of_renamed_pools(old, new, [before, after]);
     unchanged.extend(files_of_moved_mount(old, new));
     unchanged.extend(kept_files);
+    unchanged.extend(first_site_settings(old, new, [before, after]));
     for change in &mut analyzer.changes {
         if is_new || unchanged.contains(&change.file) {
             (change.impact, change.why, change.source, change.touches) =
@@ -133,6 +134,18 @@ pub(crate) fn changes(
     analyzer.install_plans()?;
     defer_to_rendered(&mut analyzer.changes, new);
     Ok(analyzer.changes)
+}
+
+/// The host files that an upgrade of `aic` adds to an existing cluster. They describe its hosts as
+/// the design always has, so they ask for no reboot.
+fn first_site_settings(old: &Side, new: &Side, [before, after]: [&Plan; 2]) -> Vec<String> {
+    if !before.lacks_site_settings() || !after.has_existing(Existing::Kubernetes) {
+        return Vec::new();
+    }
+
+    let is_of_hosts =
+        |path: &&String| matches!(BundlePath(path).area(), Area::Hosts | Area::Cluster);
+    new.paths.difference(&old.paths).filter(is_of_hosts).cloned().collect()
 }
 
 /// Determines the impact of each difference.

@@ -86,3 +86,12 @@ fn set(object: &mut Value, field: &str, value: Option<Value>) {
         object[field] = value;
     }
 }
+
+/// Writes the settings of hosts that somebody else installs, in the form that their installer takes.
+pub(super) fn lower_host_settings(c: &Compilation, artifacts: &mut Artifacts) {
+    if c.design.cluster.distribution.has(crate::language::design::Capability::OperatorCatalog) {
+        openshift::lower_for_site(c, artifacts);
+    } else {
+        super::hosts::site::lower(c, artifacts);
+    }
+}

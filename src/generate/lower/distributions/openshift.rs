@@ -7,6 +7,9 @@
 //! "Mirroring images for a disconnected installation by using the oc-mirror plugin v2".
 
 mod agent;
+mod site;
+
+pub(in crate::generate::lower) use site::lower as lower_for_site;
 
 use std::net::IpAddr;
 
@@ -32,7 +35,7 @@ use crate::generate::Compilation;
 use crate::generate::lower::provision::InstallPlan;
 use crate::language::design::effects;
 use crate::language::design::{
-    self, ControlPlane, Manager, NumaPolicy, Pods, Pool, PoolId, PoolRole, Vip,
+    self, Component, ControlPlane, Manager, NumaPolicy, Pods, Pool, PoolId, PoolRole, Vip,
 };
 use crate::support::versions;
 use crate::support::versions::packages::{OPENSHIFT, Package};
@@ -209,14 +212,16 @@ fn role(pool: &Pool) -> &str {
 /// The objects that configure a pool's machines.
 fn machines(c: &Compilation, id: PoolId, pool: &Pool) -> Vec<Document> {
     let builder = ObjectBuilder { design: &c.design };
-    let mut out = Vec::new();
-    if pool.role != PoolRole::ControlPlane {
-        out.push(machine_pool(c, &builder, pool));
-    }
+    let mut out = Vec::from_iter(own_machine_pool(c, &builder, pool));
     let kubelet_document = if is_pinned(pool) { profile } else { kubelet_config };
     out.push(kubelet_document(c, &builder, id, pool));
     out.push(machine_config(c, &builder, pool));
     out
+}
+
+/// OpenShift has the MachineConfigPool of the control plane.
+fn own_machine_pool(c: &Compilation, builder: &ObjectBuilder, pool: &Pool) -> Option<Document> {
+    (pool.role != PoolRole::ControlPlane).then(|| machine_pool(c, builder, pool))
 }
 
 /// Whether containers get exclusive CPUs.
@@ -226,6 +231,10 @@ fn is_pinned(pool: &Pool) -> bool {
 
 /// The label that selects a pool's nodes.
 fn node_labels(c: &Compilation, pool: &Pool) -> StringMap {
+    // The bundle does not label the nodes that a selector of their owner finds.
+    if c.design.cluster.supplier(Component::Kubernetes).is_owner() {
+        return crate::plan::nodes::lasting_selector(&c.design, pool);
+    }
     string_map([(crate::plan::nodes::pool_label(&c.design, pool), &pool.name)])
 }
 
@@ -393,7 +402,7 @@ fn machine_config(c: &Compilation, builder: &ObjectBuilder, pool: &Pool) -> Docu
 
 fn ignition(c: &Compilation, pool: &Pool) -> Value {
     let (mut files, mut units) = files_and_units(c, pool);
-    if pool.rdma.is_some() {
+    if pool.offers_rdma() {
         files.push(ignition_file("/etc/crio/crio.conf.d/90-aic.conf", 0o644, LIMITS));
     }
     units.extend(etcd_mount(c, pool).map(|text| unit("var-lib-etcd.mount", &text)));
@@ -405,7 +414,11 @@ fn ignition(c: &Compilation, pool: &Pool) -> Value {
 /// A pool's host files, and the systemd units that run its scripts.
 fn files_and_units(c: &Compilation, pool: &Pool) -> (Vec<Value>, Vec<Value>) {
     let (mut files, mut units) = (Vec::new(), Vec::new());
-    for HostFile { name, target, text, .. } in hosts::files(c, pool, &[]) {
+    let host_files = match c.design.cluster.supplier(Component::Kubernetes).is_owner() {
+        true => hosts::site::files(c, pool),
+        false => hosts::files(c, pool, &[]),
+    };
+    for HostFile { name, target, text, .. } in host_files {
         match target {
             // OpenShift manages login limits, and the storage operator manages volume groups.
             _ if name == "limits" || name.starts_with("lvm") => {}

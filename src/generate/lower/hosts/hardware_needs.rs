@@ -57,21 +57,6 @@ impl HardwareNeeds {
             .then(|| "Fabric Manager's packages `nvlsm`, `infiniband-diags`".into())
     }
 
-    /// All needs, for hosts that the bundle does not configure.
-    pub fn listed(&self, has_host_driver: bool) -> Vec<String> {
-        let list = |what: &str, names: &[&str]| {
-            let names = Vec::from_iter(names.iter().map(|name| format!("`{name}`")));
-            (!names.is_empty()).then(|| format!("{what} {}", names.join(", ")))
-        };
-
-        let mut all = Vec::from_iter(list("the loaded kernel modules", &self.modules));
-        if has_host_driver {
-            all.extend(list("the `nvidia` module options", &self.nvidia_options));
-            all.extend(self.beside_host_driver());
-        }
-        all
-    }
-
     /// A device plugin leaves out a device that lacks one of these modules. The drivers of other
     /// vendors load with their Ethernet drivers, and a cloud's image has those of its adapters.
     fn of_rails(c: &Compilation, pool: &Pool) -> Self {

@@ -1,5 +1,7 @@
 //! Generates a pool's `kubelet.yaml`: reservations, resource managers, eviction and taints.
 
+mod drop_in;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
@@ -11,7 +13,8 @@ use super::super::kinds::{StringMap, non_empty, string_map, taints};
 use super::super::object::Document;
 use crate::generate::Compilation;
 use crate::language::design::{
-    Capability, Manager, NumaPolicy, Pods, Pool, PoolId, Runtime, System, Workload,
+    Capability, Component, Manager, NumaPolicy, Pods, Pool, PoolId, Runtime, Supplier, System,
+    Workload,
 };
 use crate::plan::nodes::PodShape;
 use crate::plan::nodes::registration::Registration;
@@ -77,9 +80,13 @@ impl<'a> Kubelet<'a> {
         }
     }
 
-    /// Like [`Self::settings`], but omits the fields in `names`.
+    /// The settings for an installer that manages the fields in `names` itself.
     pub fn settings_without(&self, names: &[&str]) -> Value {
-        let mut settings = serde_json::to_value(self.settings()).unwrap_or_default();
+        let settings = match self.c.design.cluster.supplier(Component::Kubernetes) {
+            Supplier::Owner => self.stated_settings().unwrap_or_default(),
+            _ => self.settings(),
+        };
+        let mut settings = serde_json::to_value(settings).unwrap_or_default();
         if let Value::Object(map) = &mut settings {
             map.retain(|name, _| !names.contains(&name.as_str()));
         }
@@ -284,6 +291,12 @@ impl<'a> Kubelet<'a> {
                 "cpuManagerPolicyOptions/distribute-cpus-across-numa",
                 "A pod in this pool requests more CPUs than one NUMA node has. Spread its CPUs \
                 evenly across the NUMA nodes."
+                    .into(),
+            ),
+            (
+                "kubeReserved",
+                "An installer can reserve memory here, which `reservedMemory` would have to \
+                include."
                     .into(),
             ),
             (

@@ -14,6 +14,7 @@ mod proxy;
 pub(super) mod registries;
 mod roce;
 mod scripts;
+pub(super) mod site;
 
 use std::fmt::Write as _;
 
@@ -25,7 +26,7 @@ use super::object::Document;
 use crate::generate::Compilation;
 use crate::language::design::devices::Ports;
 use crate::language::design::effects::{self, Effect};
-use crate::language::design::{Capability, Kept};
+use crate::language::design::{Capability, Component, Kept};
 use crate::language::design::{
     DeviceKind, Family, GpuVendor, HostId, HugePages, Iommu, Ipam, Network, NetworkId, Nic, Os,
     Pool, PoolId, PoolRole, PortRef, Rdma, System,
@@ -95,7 +96,7 @@ pub fn common(c: &Compilation, id: PoolId, units: &[&str], artifacts: &mut Artif
         Family::Flatcar => return flatcar::lower(c, pool, &files, artifacts),
     }
     if !c.design.keeps(pool, Kept::Kernel) {
-        artifacts.text(format!("{dir}/kernel-cmdline"), kernel(c, pool));
+        artifacts.text(format!("{dir}/kernel-cmdline"), kernel(&kernel_arguments(c, pool)));
     }
     for HostFile { name, text, .. } in files {
         artifacts.text(format!("{dir}/{name}"), text);
@@ -125,13 +126,8 @@ pub const LOGIND: &str = "/etc/systemd/logind.conf.d/zz-aic.conf";
 pub fn files(c: &Compilation, pool: &Pool, units: &[&str]) -> Vec<HostFile> {
     let os = c.design.os_of(pool);
     let mut out = vec![
-        HostFile::at(effects::SYSCTLS, "sysctl.conf", "/etc/sysctl.d/90-aic.conf", sysctl(c, pool)),
-        HostFile::at(
-            effects::MODULES,
-            "modprobe.conf",
-            "/etc/modprobe.d/90-aic.conf",
-            modprobe(c, pool),
-        ),
+        sysctl_file(sysctl(c, pool)),
+        modprobe_file(c, pool),
         HostFile::at(
             effects::LIMITS,
             "limits",
@@ -159,6 +155,17 @@ pub fn files(c: &Compilation, pool: &Pool, units: &[&str]) -> Vec<HostFile> {
 
     out.retain(|file| !file.effects.iter().any(|effect| effect.is_kept(&c.design, pool)));
     out
+}
+
+const SYSCTL_PATH: &str = "/etc/sysctl.d/90-aic.conf";
+
+fn sysctl_file(text: String) -> HostFile {
+    HostFile::at(effects::SYSCTLS, "sysctl.conf", SYSCTL_PATH, text)
+}
+
+fn modprobe_file(c: &Compilation, pool: &Pool) -> HostFile {
+    let path = "/etc/modprobe.d/90-aic.conf";
+    HostFile::at(effects::MODULES, "modprobe.conf", path, modprobe(c, pool))
 }
 
 /// The modules that the files of a pool load, which a kept kernel must have without them.
@@ -205,13 +212,19 @@ fn document(c: &Compilation, host: HostId, content: &impl Serialize, comment: &s
     Document::file(content, &h.at.source, h.at.head).because("", comment)
 }
 
+const MEMLOCK: &str =
+    "# RDMA registration pins memory; pods inherit this limit\nLimitMEMLOCK=infinity\n";
+
+fn limits_path(unit: &str) -> String {
+    format!("/etc/systemd/system/{unit}.service.d/90-aic.conf")
+}
+
 /// The drop-in that sets a systemd unit's resource limits, which pods inherit.
 fn limits(pool: &Pool, unit: &str) -> HostFile {
-    let path = format!("/etc/systemd/system/{unit}.service.d/90-aic.conf");
-    let pin = "# RDMA registration pins memory; pods inherit this limit\nLimitMEMLOCK=infinity\n";
+    let path = limits_path(unit);
     let text = format!(
         "# {path}\n[Service]\nLimitNOFILE=1048576\nLimitNPROC=infinity\nTasksMax=infinity\n{}",
-        if pool.rdma.is_some() { pin } else { "" }
+        if pool.rdma.is_some() { MEMLOCK } else { "" }
     );
     HostFile::at(effects::LIMITS, &format!("{unit}-limits.conf"), &path, text)
 }
@@ -382,12 +395,12 @@ fn uses_dhcp(network: &Network) -> bool {
     network.rail.is_some() && network.ipam == Ipam::Dhcp
 }
 
-fn kernel(c: &Compilation, pool: &Pool) -> String {
+fn kernel(arguments: &[String]) -> String {
     format!(
         "# Append to the existing kernel arguments (GRUB_CMDLINE_LINUX_DEFAULT). Reboot after a \
         change.\n# HugePages are divided equally between the NUMA nodes. 1 GiB pages must be \
         allocated at boot.\n{}\n",
-        kernel_arguments(c, pool).join(" ")
+        arguments.join(" ")
     )
 }
 
@@ -415,6 +428,14 @@ pub fn sysctls(c: &Compilation, pool: &Pool) -> StringMap {
 pub fn kernel_arguments(c: &Compilation, pool: &Pool) -> Vec<String> {
     let host = &c.design.hosts[pool.hosts[0]];
     let mut args = iommu(host.firmware.iommu, &host.system);
+
+    // An installer has chosen the mode, so it changes only for a reason.
+    let passes_devices = pool.rdma.is_some() || pool.passes_gpus();
+    let is_sites = c.design.cluster.supplier(Component::Kubernetes).is_owner();
+    if is_sites && !passes_devices && host.at.set("firmware.iommu").is_none() {
+        args.clear();
+    }
+
     for HugePages { size, count } in &pool.hugepages {
         args.push(format!("hugepagesz={}", page_size(*size)));
         args.push(format!("hugepages={count}"));
@@ -457,7 +478,12 @@ fn sysctl(c: &Compilation, pool: &Pool) -> String {
             # data loaders map many files\nvm.max_map_count = 1048576\n",
         );
     }
-    out += &loose_rails(c, pool);
+    out + &stated_sysctls(c, pool)
+}
+
+/// The sysctls that the design states, or that its rails need.
+fn stated_sysctls(c: &Compilation, pool: &Pool) -> String {
+    let mut out = loose_rails(c, pool);
 
     // The last value of a key takes effect.
     out.extend(pool.sysctls.iter().map(|(key, value)| format!("{key} = {value}\n")));

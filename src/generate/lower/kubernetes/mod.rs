@@ -8,7 +8,7 @@ pub mod gateways;
 pub mod gpu;
 pub(crate) mod namespaces;
 pub(crate) mod node_selection;
-mod nodes;
+pub(super) mod nodes;
 mod observability;
 mod pods;
 mod policy;

@@ -12,7 +12,7 @@ use super::{Input, node_selection};
 use crate::language::design::{
     Component, Design, Distribution, HostId, NetworkId, Pool, PoolId, PoolRole,
 };
-use crate::plan::nodes::{NodeTaint, pool_label};
+use crate::plan::nodes::{NodeTaint, pool_label, selector};
 use crate::support::base::compact::IntoSet as _;
 use crate::support::base::escape::shell_word;
 
@@ -20,6 +20,10 @@ const APPLY: &str = include_str!("apply.sh");
 
 /// The line of `apply.sh` after which the Node objects are in a variable.
 const READ_OBJECTS: &str = "nodes=$(kubectl kustomize .)\n";
+
+const SET_TAINTS: &str = "[ $# != 0 ] || ./taints.sh\n";
+
+pub(in crate::generate::lower) const TAINTS: &str = "kubernetes/nodes/taints.sh";
 
 const ENTER_DIRECTORY: &str = "cd \"$here\"\n";
 
@@ -34,24 +38,37 @@ const SCRIPT: &str = "#!/bin/sh\n# Taints nodes that have already joined. New no
 
 /// Generates `nodes/`. Must run after the other directories are generated.
 pub fn lower(input: &Input, artifacts: &mut Artifacts) {
+    let is_sites = input.supplier(Component::Kubernetes).is_owner();
+    // This comes first, because it can select the nodes by a label that nothing else uses.
+    if is_sites && let Some(script) = script_for_site(input) {
+        artifacts.text(TAINTS, script);
+    }
+
     let unused = unused_labels(input, artifacts);
     let mut is_empty = true;
     for (_, pool) in named_pools(input.design()) {
         let nodes: Vec<_> =
             pool.hosts.iter().filter_map(|host| node(input, pool, *host, &unused)).collect();
-        is_empty &= nodes.is_empty() && input.supplier(Component::Kubernetes).is_owner();
+        is_empty &= nodes.is_empty() && is_sites;
         artifacts.objects(format!("kubernetes/nodes/{}.yaml", pool.name), nodes);
     }
     if !is_empty {
         let apply = apply_script(input, artifacts);
         artifacts.text("kubernetes/nodes/apply.sh", apply);
-        artifacts.text("kubernetes/nodes/taints.sh", script(input));
+    }
+    if !is_empty && !is_sites {
+        artifacts.text(TAINTS, script(input));
     }
 }
 
 fn apply_script(input: &Input, artifacts: &mut Artifacts) -> String {
     let selection = node_selection::lower(input.compilation, artifacts);
-    let script = APPLY.replacen(READ_OBJECTS, &format!("{READ_OBJECTS}{selection}"), 1);
+    let mut script = APPLY.replacen(READ_OBJECTS, &format!("{READ_OBJECTS}{selection}"), 1);
+
+    // A taint can evict the pods of others, so the owner of the nodes runs that script.
+    if input.supplier(Component::Kubernetes).is_owner() {
+        script = script.replacen(SET_TAINTS, "", 1);
+    }
     script.replacen(ENTER_DIRECTORY, &format!("{FIX_CONTEXT}{ENTER_DIRECTORY}"), 1)
 }
 
@@ -85,11 +102,42 @@ fn named_pools(design: &Design) -> impl Iterator<Item = (PoolId, &Pool)> {
 
 /// The script that taints the hosts of all pools.
 fn script(input: &Input) -> String {
-    if input.supplier(Component::Kubernetes).is_owner() {
-        return "#!/bin/sh\n# Existing nodes keep their current taints.\n".into();
-    }
     let pools = named_pools(input.design()).map(|(id, _)| commands(input, id));
     std::iter::once(SCRIPT.to_owned()).chain(pools).collect()
+}
+
+const SCRIPT_FOR_SITE: &str = "#!/bin/sh\n# Sets the taints that the design states, on the cluster \
+    of kubectl's current context. No other script runs it.\n# A pod without a toleration can no \
+    longer start on these nodes.\nset -eu\n";
+
+/// `None` if the design states no taint.
+fn script_for_site(input: &Input) -> Option<String> {
+    let mut commands = String::new();
+    // The other pools only describe the taints of their nodes.
+    for (id, pool) in input.design().pools.with_ids().filter(|it| it.1.role == PoolRole::Declared) {
+        if pool.hosts.is_empty() {
+            continue;
+        }
+        let nodes = nodes_of_site(input.design(), pool);
+        for taint in input.taints(id) {
+            let taint = taint.text();
+            commands +=
+                &format!("kubectl taint nodes {nodes} {} --overwrite\n", shell_word(&taint));
+        }
+    }
+    (!commands.is_empty()).then(|| format!("{SCRIPT_FOR_SITE}{commands}"))
+}
+
+/// The arguments with which kubectl finds the nodes of a pool.
+fn nodes_of_site(design: &Design, pool: &Pool) -> String {
+    // No script labels the nodes of a pool that nothing uses.
+    if pool.is_only_described && pool.selector.is_empty() && pool.nodes.is_none() {
+        let names = pool.hosts.iter().map(|host| shell_word(&design.hosts[*host].name));
+        return Vec::from_iter(names).join(" ");
+    }
+
+    let labels = selector(design, pool).into_iter().map(|(key, value)| format!("{key}={value}"));
+    format!("-l {}", shell_word(&Vec::from_iter(labels).join(",")))
 }
 
 /// The script lines for one pool.

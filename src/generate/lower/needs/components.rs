@@ -2,15 +2,16 @@
 
 use super::{DEVICES, Need};
 use crate::generate::Compilation;
-use crate::generate::lower::hosts::HardwareNeeds;
+use crate::generate::lower::hosts::{HardwareNeeds, site};
 use crate::generate::lower::kubernetes::constraints::grants;
 use crate::generate::lower::kubernetes::planned_attachments;
 use crate::language::design::devices::{Agent, Gpus, Ports};
 use crate::language::design::{
-    Addition, Component, Existing, Manager, NumaPolicy, Pool, PoolId, Scheduler, StorageKind,
+    Addition, Capability, Cluster, Component, Existing, Pool, PoolId, Scheduler, StorageKind,
 };
 use crate::plan::nodes::{Resources, resources, runtime};
 use crate::support::base::compact::set_of;
+use crate::support::base::escape::code;
 use crate::support::base::names::list_of;
 
 pub(super) fn all(c: &Compilation) -> Vec<Need> {
@@ -22,7 +23,7 @@ pub(super) fn all(c: &Compilation) -> Vec<Need> {
         }
 
         for (id, pool) in c.design.pools.with_ids() {
-            if pool.hosts.is_empty() || pool.is_only_described {
+            if pool.hosts.is_empty() || pool.is_only_described && !configures(pool, component) {
                 continue;
             }
 
@@ -37,6 +38,17 @@ pub(super) fn all(c: &Compilation) -> Vec<Need> {
     }
     needs.extend(constraints(c));
     needs
+}
+
+/// Whether a pool states a setting that the component must have.
+fn configures(pool: &Pool, component: Existing) -> bool {
+    let fields: &[&str] = match component {
+        Existing::Kubernetes => &["max_pods", "cpu", "memory", "os", "hugepages", "resources"],
+        Existing::GpuOperator => &["gpu"],
+        Existing::NetworkOperator => &["rdma"],
+        _ => &[],
+    };
+    fields.iter().any(|field| pool.at.set(field).is_some())
 }
 
 /// The privileges that OpenShift must grant, because the bundle cannot.
@@ -79,6 +91,10 @@ fn of_cluster(c: &Compilation, component: Existing) -> Vec<String> {
                 operator.chart.name, operator.chart.version
             ));
         }
+    }
+
+    if component == Existing::Kubernetes {
+        needs.extend(of_installer(&design.cluster));
     }
 
     match component {
@@ -127,10 +143,33 @@ fn of_cluster(c: &Compilation, component: Existing) -> Vec<String> {
     needs
 }
 
+/// The stated settings that only the cluster's installer can apply.
+fn of_installer(cluster: &Cluster) -> Vec<String> {
+    let mut needs = Vec::new();
+    let addresses = Vec::from_iter(cluster.dns.iter().map(ToString::to_string));
+    for (protocol, servers) in [("DNS", &addresses), ("NTP", &cluster.ntp)] {
+        let quoted = Vec::from_iter(servers.iter().map(|server| code(server)));
+        if !quoted.is_empty() {
+            needs.push(format!("The hosts must use {} for {protocol}", list_of(&quoted, "and")));
+        }
+    }
+    if cluster.proxy.is_some() {
+        needs.push("The container runtime must pull images through the design's `proxy`".into());
+    }
+
+    if cluster.audit && cluster.at.set("security.audit").is_some() {
+        needs.push("The API servers must write an audit log".into());
+    }
+    if cluster.encryption && cluster.at.set("security.encryption").is_some() {
+        needs.push("The API servers must encrypt Secrets in etcd".into());
+    }
+    needs
+}
+
 fn of_pool(c: &Compilation, component: Existing, id: PoolId) -> Vec<String> {
     let pool = &c.design.pools[id];
     let mut needs = match component {
-        Existing::Kubernetes => of_hosts(c, pool),
+        Existing::Kubernetes => of_hosts(c, id),
         Existing::GpuOperator => of_gpus(c, pool),
         Existing::NetworkOperator => of_ports(c, pool),
         _ => Vec::new(),
@@ -169,22 +208,22 @@ fn storage_plugins(c: &Compilation, component: Existing) -> Option<String> {
     provides.then(|| "the node plugin of each storage driver".into())
 }
 
-/// The settings that `hosts/` would contain.
-fn of_hosts(c: &Compilation, pool: &Pool) -> Vec<String> {
+/// The files with the settings of a pool's hosts, and what no file can provide.
+fn of_hosts(c: &Compilation, id: PoolId) -> Vec<String> {
+    let pool = &c.design.pools[id];
     let mut needs = Vec::new();
-    if Ports::of(&c.design, pool).is_some() || !pool.provided_rdma.is_empty() {
-        needs.push(
-            "set `LimitMEMLOCK=infinity` for the container runtime. RDMA pins memory, and \
-            `IPC_LOCK` lifts the memlock limit only for root"
-                .into(),
-        );
+    if site::has_settings(c, id) {
+        needs.push(match c.design.cluster.distribution.has(Capability::OperatorCatalog) {
+            true => {
+                format!("apply `cluster/manifests/{}.yaml`, which reboots its hosts", pool.name)
+            }
+            false => format!("each host must have the settings in `hosts/{}/`", pool.name),
+        });
     }
+
     if let Some(ports) = Ports::of(&c.design, pool) {
         if ports.mode.by_network_operator() {
-            needs.push(format!(
-                "load the NIC's RDMA driver, with `options ib_core netns_mode={}`",
-                ports.netns_mode()
-            ));
+            needs.push("each host must have the RDMA driver of its NICs".into());
         }
         for congestion in ports.fabrics().filter_map(|fabric| fabric.congestion()) {
             needs.push(format!(
@@ -194,10 +233,10 @@ fn of_hosts(c: &Compilation, pool: &Pool) -> Vec<String> {
         }
     }
 
-    // The owner's driver container sets the options of its module.
-    let has_host_driver = c.design.cluster.host_gpu_driver;
-    for need in HardwareNeeds::of(c, pool).listed(has_host_driver) {
-        needs.push(format!("each host must have {need}"));
+    // The owner's driver container brings these packages.
+    if c.design.cluster.host_gpu_driver {
+        let packages = HardwareNeeds::of(c, pool).beside_host_driver();
+        needs.extend(packages.map(|packages| format!("each host must have {packages}")));
     }
 
     for name in pool
@@ -206,22 +245,6 @@ fn of_hosts(c: &Compilation, pool: &Pool) -> Vec<String> {
         .filter(|name| name.contains('/') && !pool.provided_rdma.contains(name))
     {
         needs.push(format!("run the device plugin for `{name}`"));
-    }
-    for pages in &pool.hugepages {
-        needs.push(format!("reserve {} HugePages of {} on each host", pages.count, pages.size));
-    }
-    if pool.cpu_manager == Manager::Static {
-        needs.push("set the kubelet's `cpuManagerPolicy` to `static`".into());
-    }
-    if pool.memory_manager == Manager::Static {
-        needs.push("set the kubelet's `memoryManagerPolicy` to `Static`".into());
-    }
-    if pool.numa_policy != NumaPolicy::None {
-        needs.push(format!(
-            "set the kubelet's `topologyManagerPolicy` to `{}`, with the scope `{}`",
-            pool.numa_policy.as_str().replace('_', "-"),
-            pool.numa_scope
-        ));
     }
 
     let packages = set_of(

@@ -97,6 +97,7 @@ parts! {
         topology_manager_scope: Option<String>,
         memory_manager_policy: Option<&'static str>,
         reserved_memory: Option<Vec<ReservedMemory>>,
+        kube_reserved: Option<StringMap>,
         system_reserved: Option<StringMap>,
         enforce_node_allocatable: Option<Vec<&'static str>>,
         eviction_hard: Option<StringMap>,

@@ -2,6 +2,7 @@
 
 pub(crate) mod effects;
 mod hardware;
+pub(super) mod site;
 mod steps;
 
 use super::Bundle;
@@ -23,8 +24,13 @@ pub(super) fn page(bundle: &Bundle) -> Option<String> {
     let [introduction, steps] = match bundle.plan {
         Some(plan) => steps::hosts_page(c, plan),
         None if has_steps(bundle) => talos::page(c),
-        None if changes.is_empty() => return None,
-        None => [format!("# Hosts of {}\n", c.design.cluster.name), String::new()],
+        None => {
+            let settings = super::table::section("Host settings", &site::settings(bundle));
+            if changes.is_empty() && settings.is_empty() {
+                return None;
+            }
+            [format!("# Hosts of {}\n", c.design.cluster.name), settings]
+        }
     };
     Some(introduction + &changes + &steps)
 }
