@@ -2,6 +2,7 @@
 
 mod guard;
 mod nics;
+mod only;
 mod summary;
 
 use std::collections::BTreeMap;
@@ -273,7 +274,7 @@ fn files_for(
         print_size(&artifacts);
     }
     if !arguments.only.is_empty() && arguments.common.shows_status() {
-        print_missing_objects(&artifacts, &Part::new(&arguments.only));
+        only::print_missing(&artifacts, &Part::new(&arguments.only));
     }
     let (all, old) = (bundle::render(artifacts, c), disk::Disk { root: dir.to_owned() });
     Part::new(&arguments.only).of(all, &c.design.cluster.name, &old).map_err(super::path_error(dir))
@@ -313,33 +314,6 @@ fn write_or_check(
         print_line(&summary(compilation, dir, written, files.len()))?;
     }
     Ok(true)
-}
-
-fn print_missing_objects(artifacts: &Artifacts, part: &Part) {
-    let all = artifacts.all_objects();
-    let (selected, others): (Vec<_>, Vec<_>) =
-        all.iter().partition(|object| part.has(&object.file));
-    let [objects, candidates] =
-        [&selected, &others].map(|list| Vec::from_iter(list.iter().map(|object| &*object.value)));
-
-    let mut needed: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for at in lower::artifacts::references::needed(objects, &candidates) {
-        needed
-            .entry(&others[at].file)
-            .or_default()
-            .extend(others[at].id().map(|id| id.to_string()));
-    }
-    if needed.is_empty() {
-        return;
-    }
-
-    eprintln!(
-        "note: the selected files need these objects; add their files to `--only`, unless the \
-        cluster already has them"
-    );
-    for (path, names) in needed {
-        eprintln!("  {path}: {}", names.join(", "));
-    }
 }
 
 fn print_size(artifacts: &Artifacts) {

@@ -1,5 +1,7 @@
 //! The files of a bundle before they are written, and what every stage knows about them.
 
+#[cfg(not(target_arch = "wasm32"))]
+mod dependencies;
 pub(crate) mod owner;
 pub(crate) mod patch;
 pub(crate) mod protect;

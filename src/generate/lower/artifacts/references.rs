@@ -208,10 +208,12 @@ impl Artifacts {
 #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only commands select objects"))]
 pub(crate) fn needed<'a>(mut objects: Vec<&'a Value>, candidates: &[&'a Value]) -> Vec<usize> {
     let mut by_name = BTreeMap::new();
-    let mut policies = Vec::new();
+    let (mut policies, mut bindings) = (Vec::new(), Vec::new());
     for (at, candidate) in candidates.iter().enumerate() {
         if candidate.string_of("kind").ends_with("NetworkPolicy") {
             policies.push(at);
+        } else if candidate.string_of("kind").ends_with("RoleBinding") {
+            bindings.push(at);
         } else if let Some(reference) = Reference::to(candidate) {
             by_name.entry(reference).or_insert(at);
         }
@@ -219,13 +221,42 @@ pub(crate) fn needed<'a>(mut objects: Vec<&'a Value>, candidates: &[&'a Value]) 
 
     let mut found = Vec::new();
     while let Some(object) = objects.pop() {
-        let named = Vec::from_iter(of(object).iter().filter_map(|name| by_name.remove(name)));
+        let mut named = Vec::from_iter(of(object).iter().filter_map(|name| by_name.remove(name)));
+        named.extend(bindings.extract_if(.., |at| grants_to_pods(candidates[*at], object)));
+        named.extend(granted_by(object).iter().filter_map(|name| by_name.remove(name)));
         objects.extend(named.iter().map(|at| candidates[*at]));
         found.extend(named);
         found.extend(policies.extract_if(.., |at| admits_traffic(candidates[*at], object)));
     }
     found.sort_unstable();
     found
+}
+
+/// Whether a binding gives rights to the ServiceAccount of an object's pods. On OpenShift, this is
+/// how they get their SecurityContextConstraints.
+fn grants_to_pods(binding: &Value, object: &Value) -> bool {
+    let namespace = &object["metadata"]["namespace"];
+    let is_account_of = |subject: &Value, pod: &Value| {
+        subject["kind"] == "ServiceAccount"
+            && subject["namespace"] == *namespace
+            && subject["name"] == pod["spec"]["serviceAccountName"]
+    };
+
+    let pods = templates::all(object);
+    binding["subjects"].items().any(|subject| pods.iter().any(|pod| is_account_of(subject, pod)))
+}
+
+/// The ClusterRole of a binding, or the SecurityContextConstraints of a role.
+fn granted_by(object: &Value) -> Vec<Reference<'_>> {
+    let cluster_wide = |kind, name| Reference { kind, namespace: None, name };
+    if object["roleRef"]["kind"] == "ClusterRole" {
+        return vec![cluster_wide("ClusterRole", object["roleRef"].string_of("name"))];
+    }
+
+    let rules = object["rules"].items();
+    let of_constraints = rules.filter(|rule| rule["resources"][0] == "securitycontextconstraints");
+    let names = of_constraints.flat_map(|rule| rule["resourceNames"].items());
+    names.map(|name| cluster_wide("SecurityContextConstraints", name.string())).collect()
 }
 
 /// Whether a policy allows some traffic for the pods of an object.
