@@ -27,6 +27,8 @@ pub struct Arguments {
 /// The examples that are available as templates.
 #[derive(Clone, Copy, ValueEnum)]
 enum Template {
+    /// Racks, GPUs, a fabric, a queue and a job, for a cluster that you install yourself.
+    Layer,
     /// Three servers in a rack, on kubeadm.
     Starter,
     /// Three workstations on an office switch, with k3s and a notebook.
@@ -72,9 +74,12 @@ impl Template {
                 ["workload hello", "AIC1018", "this job tests every host"],
             ],
             Self::Inference => &[SHARED],
-            Self::Cloud | Self::Existing | Self::University | Self::Serving | Self::Production => {
-                &[]
-            }
+            Self::Layer
+            | Self::Cloud
+            | Self::Existing
+            | Self::University
+            | Self::Serving
+            | Self::Production => &[],
         }
     }
 
@@ -94,6 +99,7 @@ impl Template {
 
     fn files(self) -> &'static [(&'static str, &'static str)] {
         match self {
+            Self::Layer => files!("layer": "cluster.aic", "README.md"),
             Self::Starter => files!("starter": "cluster.aic"),
             Self::Workstations => files!("workstations": "cluster.aic", "README.md"),
             Self::Training => files!("training": "cluster.aic", "README.md"),

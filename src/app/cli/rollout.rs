@@ -79,6 +79,11 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
             );
         }
 
+        if arguments.script && comparison.leads_to_layer() {
+            return Err("--script calls the bundle's scripts, and a bundle that installs nothing \
+                has none; omit --script to list the steps, or set `existing = [kubernetes]`"
+                .into());
+        }
         if arguments.script {
             print_line(rollout::script(&comparison, &new.side()).trim_end())?;
             continue;
@@ -88,7 +93,11 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
             Format::Json => print_json(&steps)?,
             _ => {
                 let title = format!("{} → {}", old.name, new.name);
-                print_line(rollout::markdown(&steps, &title).trim_end())?
+                let text = match comparison.leads_to_layer() {
+                    true => rollout::markdown_of_layer(&steps, &title),
+                    false => rollout::markdown(&steps, &title),
+                };
+                print_line(text.trim_end())?
             }
         };
     }

@@ -33,14 +33,16 @@ struct HandOver<'a> {
 
 /// Sets `is_released`, and replaces the impact of a deletion.
 pub(crate) fn release(changes: &mut [Change], [old, new]: [&Side; 2], [before, after]: [&Plan; 2]) {
-    if !changes.iter().any(leaves) {
+    let becomes_layer = after.becomes_layer(before);
+    if !becomes_layer && !changes.iter().any(leaves) {
         return;
     }
 
     let needs = crate::compare::reading::needs::of(new);
     let hand_over = HandOver { before, after, needs, addons: addons([old, new], [before, after]) };
     for change in changes.iter_mut() {
-        change.is_released = leaves(change) && hand_over.becomes_existing(change);
+        change.is_released = leaves(change) && hand_over.becomes_existing(change)
+            || becomes_layer && hand_over.passes_to_site(change);
     }
 
     let namespaces = set_of(released_namespaces(changes).map(str::to_owned));
@@ -163,6 +165,16 @@ impl HandOver<'_> {
             return true;
         }
         self.configures_addon(change, id) && self.is_still_declared(change)
+    }
+
+    /// Whether the object, release or host file leaves only because the bundle becomes a layer.
+    fn passes_to_site(&self, change: &Change) -> bool {
+        let is_installed = change.object.is_some() || !change.path().is_derived();
+        change.what == ChangeKind::Removed
+            && is_installed
+            && !change.path().is_kustomization()
+            && !change.path().is_in(Folder::Workloads)
+            && self.is_still_declared(change)
     }
 
     /// Whether the change is to a release, or to an object through which a controller installs it.

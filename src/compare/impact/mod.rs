@@ -8,6 +8,7 @@ pub(super) mod creation;
 pub(super) mod disks;
 mod gateways;
 pub(super) mod gitops;
+pub(super) mod gpu_values;
 pub(super) mod hand_over;
 pub(super) mod harmless;
 pub(super) mod holders;
@@ -206,13 +207,15 @@ impl Fact {
 const REVIEW_RULES: &str = "docs/reference/review-rules.md";
 
 /// All fact tables. The first fact that matches a field wins.
-const TABLES: [&[Fact]; 12] = [
+const TABLES: [&[Fact]; 14] = [
     gitops::FACTS,
     cloud::FACTS,
     workloads::FACTS,
     queues::FACTS,
     storage::FACTS,
     hosts::FACTS,
+    gpu_values::DRIVER_FACTS,
+    gpu_values::FACTS,
     operators::FACTS,
     network::FACTS,
     control_plane::FACTS,

@@ -4,9 +4,9 @@ use super::Impact::{Drain, Reboot, Rebuild, RollingRestart};
 use super::{Fact, Impact, When};
 
 const NEEDS_IDLE_GPUS: &str = "the driver can only be replaced while the GPUs are idle";
-const DRIVER: &str =
+pub(super) const DRIVER: &str =
     "https://docs.nvidia.com/datacenter/cloud-native/gpu-operator/latest/gpu-driver-upgrades.html";
-const MIG: &str =
+pub(super) const MIG: &str =
     "https://docs.nvidia.com/datacenter/cloud-native/gpu-operator/latest/gpu-operator-mig.html";
 const READINESS: &str = "https://github.com/kubernetes-sigs/node-readiness-controller";
 const SRIOV: &str =

@@ -163,7 +163,10 @@ impl<'a> Scope<'a> {
 
         let path = BundlePath(file);
         let is_of_release = path.is_under(Area::Install) || path.is_rendered() || file == PLAN;
-        match (path.area(), path.folder()) {
+        // These values stand for the objects that other bundles have in that folder.
+        let drains_gpus = file == super::gpu_values::FILE && impact == Impact::Drain;
+        let folder = if drains_gpus { Some(Folder::Gpu) } else { path.folder() };
+        match (path.area(), folder) {
             (Area::Hosts, _) if subject.host().is_some() => {
                 self.touched(self.host_indices(subject.host()))
             }

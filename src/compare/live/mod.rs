@@ -69,7 +69,7 @@ pub(crate) fn compare_with_coverage(
     // Missing objects are expected before the first bundle is applied.
     let is_first = live.keys().any(|id| id.is(crate::k8s::manifests::kinds::NAMESPACE))
         && !objects.iter().any(is_managed_by_aic)
-        && !c.design.cluster.existing.is_empty();
+        && !c.design.cluster.components_of_site().is_empty();
 
     let (mut out, mut unapplied) = (Vec::new(), Vec::new());
     for (id, object) in desired.iter().filter(|(id, _)| kinds.contains(&id.resource())) {

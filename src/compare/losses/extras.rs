@@ -16,6 +16,10 @@ pub fn dropped_by_upgrade([old, new]: &[World; 2]) -> Vec<Lost> {
 
     let mut dropped = Extra::ALL.to_vec();
     dropped.retain(|extra| !new.plan.allows(*extra) && is_missed(*extra, old, new));
+    // The edit that keeps the installer also restores the other defaults.
+    if new.plan.becomes_layer(old.plan) {
+        dropped.retain(|extra| *extra == Extra::Monitoring);
+    }
     let remedy = edit_that_keeps(&dropped, old, new);
 
     let mut losses = Vec::new();

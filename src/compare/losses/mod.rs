@@ -17,6 +17,7 @@ mod facts;
 mod flows;
 mod grants;
 mod hosts;
+mod installer;
 mod local_data;
 mod loss;
 mod metrics;
@@ -84,6 +85,7 @@ pub(super) fn between(
     losses.extend(local_data::losses(old, new));
     losses.extend(charts::losses(old, new));
     losses.extend(checkpoints::losses(old, new));
+    losses.extend(installer::loss(old, new));
     losses.extend(pod_network::loss(old, new));
     losses.extend(metrics::loss(old, new));
     losses.extend(flows::losses(old, new));

@@ -130,7 +130,14 @@ impl Side<'_> {
 
     pub(super) fn installs_driver(&self) -> bool {
         let policies = self.objects("kubernetes/gpu/clusterpolicy.yaml");
-        policies.iter().any(|policy| policy.spec()["driver"]["enabled"] == true)
+        if let Some(policy) = policies.first() {
+            return policy.spec()["driver"]["enabled"] == true;
+        }
+
+        // The chart of a layer creates the policy, and its default has a driver.
+        let values = self.read(&values_file(crate::support::versions::GPU_OPERATOR.name));
+        let values = values.and_then(|text| serde_saphyr::from_str::<Value>(&text).ok());
+        values.is_some_and(|values| values["driver"]["enabled"] != false)
     }
 
     pub(super) fn kernel_arguments(&self, pool: &str) -> String {

@@ -27,6 +27,9 @@ pub struct Plan {
     pub(crate) dra_devices: Vec<DraDevices>,
     pub(crate) charts: Vec<crate::generate::lower::plan::charts::Chart>,
     pub(crate) admission_plugins: String,
+    /// Whether the bundle installs nothing.
+    #[serde(rename = "layer")]
+    pub(crate) is_layer: bool,
     /// Empty in plans before 0.8.0.
     pub(crate) existing: Vec<String>,
     /// `None` in plans before 0.13.0 that list no extras, and so have all of them.
@@ -340,6 +343,11 @@ impl Plan {
     /// Whether the bundle has only sentences for the settings of hosts that it does not install.
     pub(crate) fn lacks_site_settings(&self) -> bool {
         matches!(&*self.aic, "" | "0.12")
+    }
+
+    /// Whether the site takes over what the bundle of `before` has installed.
+    pub(crate) fn becomes_layer(&self, before: &Plan) -> bool {
+        self.is_layer && !before.is_layer && !before.cluster.name.is_empty()
     }
 
     pub(crate) fn has_existing(&self, component: Existing) -> bool {

@@ -78,7 +78,7 @@ pub(crate) fn mark(side: &Side) -> Option<String> {
 }
 
 fn of_entry(entry: &Entry) -> Option<(String, Release)> {
-    if !entry.is_chart() || entry.installer != inventory::SCRIPT {
+    if !entry.is_chart() || ![inventory::SCRIPT, inventory::SITE].contains(&&*entry.installer) {
         return None;
     }
 

@@ -2,9 +2,10 @@
 
 use super::platforms::fields;
 use super::stages::Stage;
-use super::{Action, Rollout, Task, any_in, select};
+use super::{Action, Purpose, Rollout, Task, any_in, select};
 use crate::compare::differences::fields::{Field, Step};
 use crate::compare::differences::machines::{MIG_LABEL, MIG_LAYOUTS, repartitioned};
+use crate::compare::impact::gpu_values;
 use crate::compare::impact::hosts::MIG_SWITCHED;
 use crate::compare::reading::plan::Host;
 use crate::compare::{Change, ChangeKind, Impact};
@@ -25,7 +26,9 @@ pub(super) fn restarts_driver(change: &Change) -> bool {
     let is_in_policy = change.is(kinds::CLUSTER_POLICY) && fields(change).iter().any(is_setting);
     let is_in_driver = change.is(kinds::NVIDIA_DRIVER) && !fields(change).is_empty();
     let is_in_module = change.file.ends_with("/kernel-module-params.yaml");
-    change.impact == Impact::Drain && (is_in_policy || is_in_driver || is_in_module)
+    let is_in_values =
+        change.file == gpu_values::FILE && fields(change).iter().any(gpu_values::is_of_driver);
+    change.impact == Impact::Drain && (is_in_policy || is_in_driver || is_in_module || is_in_values)
 }
 
 /// The new MIG layout of a Node.
@@ -122,9 +125,17 @@ impl Rollout<'_> {
     pub(super) fn partitions(&self) -> Task {
         let all = self.changes(&[Stage::Objects]);
         let has_edited_layout = !repartitioned(self.before, self.after).is_empty();
-        let changes = select(all.clone(), |change| {
+        let mut changes = select(all.clone(), |change| {
             layout(change).is_some() || has_edited_layout && change.file == MIG_LAYOUTS
         });
+
+        // A layer has its layouts in the values of the chart.
+        let in_values = select(self.changes(&[Stage::Operators]), |change| {
+            change.file == gpu_values::FILE && fields(change).iter().any(gpu_values::is_of_layouts)
+        });
+        if has_edited_layout || !changes.is_empty() {
+            changes.extend(in_values);
+        }
         let hosts = self.touched(changes.clone());
         let unnamed = self.touched_without_names(&changes);
 
@@ -139,6 +150,7 @@ impl Rollout<'_> {
         let has_nodes = !hosts.is_empty() || !unnamed.is_empty();
 
         let mut task = Task::new("Partition the GPUs", &changes);
+        task.purpose = Purpose::Partitions;
         if has_nodes && keeps_manager && any_in(&all, Folder::Gpu) {
             task.actions.push(self.apply("kubernetes/gpu"));
         }
@@ -203,8 +215,10 @@ impl Rollout<'_> {
 
     /// Restarts the GPU driver on the affected hosts.
     pub(super) fn driver(&self) -> Task {
-        let changes = select(self.changes(&[Stage::Objects, Stage::Removal]), restarts_driver);
+        let stages = [Stage::Operators, Stage::Objects, Stage::Removal];
+        let changes = select(self.changes(&stages), restarts_driver);
         let mut task = Task::new("Restart the GPU driver", &changes);
+        task.purpose = Purpose::Driver;
         task.checks.push(self.ready(" --only infrastructure"));
 
         // The design does not name the nodes of a cloud, so the script finds them.

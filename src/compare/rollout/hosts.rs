@@ -285,7 +285,8 @@ impl<'a> Rollout<'a> {
             None => has_server,
         });
 
-        let text = format!("apply these files to {}, as hosts/README.md describes:", limit(hosts));
+        let page = if self.after.is_layer { "README.md" } else { "hosts/README.md" };
+        let text = format!("apply these files to {}, as {page} describes:", limit(hosts));
         Action::Do(text, Vec::from_iter(files))
     }
 }

@@ -20,6 +20,7 @@ mod forecast;
 mod gpus;
 mod hosts;
 mod labels;
+mod layer;
 mod longhorn;
 mod losses;
 mod machines;
@@ -62,6 +63,8 @@ pub(super) use eks::EksSteps;
 pub(crate) use forecast::Forecast;
 pub(super) use labels::LabelSteps;
 pub use markdown::markdown;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use markdown::of_layer as markdown_of_layer;
 pub(super) use network::wider_subnets;
 pub(super) use owners::OldReleases;
 pub(super) use platforms::unmirrored;
@@ -209,6 +212,8 @@ enum Drainer {
 #[derive(Clone, Copy, PartialEq)]
 enum Purpose {
     MakeRoom,
+    Partitions,
+    Driver,
     Other,
 }
 

@@ -225,6 +225,9 @@ impl Rollout<'_> {
     /// The tasks for printing. Each starts with its effects.
     pub(super) fn tasks(&self) -> Vec<Task> {
         let (mut tasks, _) = self.played_tasks();
+        if self.after.is_layer {
+            tasks = self.without_commands(tasks);
+        }
         super::owners::declare_applied(&mut tasks);
 
         for task in &mut tasks {

@@ -124,7 +124,9 @@ pub(crate) fn patched(c: &Compilation) -> (Artifacts, patches::Applied) {
     // The scripts and their tables.
     artifacts.text(needs::PATH, needs.table());
     let install_plan = install_plan.map(|plan| plan.write(effects.clone(), &mut artifacts));
-    ready::lower(c, &needs.required, &mut artifacts);
+    if !cluster.is_layer {
+        ready::lower(c, &needs.required, &mut artifacts);
+    }
 
     let pages = pages::all(&pages::Bundle {
         c,

@@ -116,6 +116,13 @@ shape! {
         /// The hosts of the mirrors without TLS. `mirror` and `registry_mirrors` have no scheme.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         http_mirrors: Vec<String> = |_| Vec::new();
+        /// Whether the bundle installs nothing, because the design has no control plane, cloud or
+        /// existing cluster. It configures the GPU layer of a cluster that the site installs.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        is_layer: bool = |_| false;
+        /// The namespaces that a layer's design names, which belong to the site.
+        #[serde(skip)]
+        site_namespaces: std::collections::BTreeSet<String> = |_| Default::default();
         /// The cluster name.
         name: String = S::written_name;
         /// Whether the design has a valid `cluster` declaration.
@@ -253,6 +260,7 @@ impl Cluster {
             Existing::Kubernetes | Existing::Cni | Existing::Namespaces if self.is_of_tenant() => {
                 return true;
             }
+            Existing::Kubernetes | Existing::Cni if self.is_layer => return true,
             Existing::Cni => Existing::Kubernetes,
             // The GPU and network operators require Node Feature Discovery.
             Existing::NodeFeatureDiscovery if self.has(Existing::NetworkOperator) => return true,
@@ -260,6 +268,12 @@ impl Cluster {
             _ => component,
         };
         self.existing.contains(&component) || self.existing.contains(&comes_with)
+    }
+
+    /// The components that the design lists in `existing`, and the cluster below a layer.
+    pub(crate) fn components_of_site(&self) -> Vec<Existing> {
+        let below_layer = self.is_layer.then_some(Existing::Kubernetes);
+        below_layer.into_iter().chain(self.existing.iter().copied()).collect()
     }
 
     /// Whether the design's user has only some namespaces of an existing cluster.
@@ -274,6 +288,7 @@ impl Cluster {
     /// Whether a namespace already exists and may contain pods from outside the design.
     pub fn has_namespace(&self, name: &str) -> bool {
         self.supplier(Component::Namespaces).is_owner()
+            || self.site_namespaces.contains(name)
             || self.supplier(Component::Kubernetes).is_owner()
                 && (name == "default" || name.starts_with("kube-"))
     }
@@ -343,7 +358,7 @@ impl Pods {
 
 shape! {
     ControlPlane = "control_plane", "The hosts that run the API servers and etcd. In a cloud, use \
-        `control_plane : managed`." {
+        `control_plane : managed`. Without one, the bundle installs nothing." {
         filled hosts: Several<Host>,
             "Control-plane hosts. Use an odd number. Required unless the control plane is \
             `managed`.";

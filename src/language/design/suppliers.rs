@@ -9,7 +9,7 @@ use super::{Capability, Cluster, Cni, Existing};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Supplier {
-    /// The bundle creates and configures it, if the design needs it.
+    /// The bundle configures it, if the design needs it. Unless it is a layer, it also creates it.
     Bundle,
     /// It is part of the distribution or of the cloud.
     Distribution,
@@ -164,7 +164,9 @@ mod tests {
     use crate::support::base::compact::map_of;
 
     fn cluster(fields: &str) -> Cluster {
-        let text = format!("cluster lab {{ kubernetes = \"1.35\", {fields} }}");
+        let text = format!(
+            "cluster lab {{ kubernetes = \"1.35\", {fields} }}\ncontrol_plane : managed {{}}"
+        );
         let sources = map_of([("cluster.aic".to_owned(), text)]);
         crate::generate::compile::compile(&sources, "cluster.aic", Default::default())
             .design

@@ -12,7 +12,8 @@ impl Builder<'_, '_> {
         let (head, is_valid) = (Span { file, start: 0, end: 0 }, Cell::new(true));
         let reader = |node| self.reader(Rc::new(node), &is_valid);
         if !checked.has_design && !design.cluster.sound {
-            let defaults = self.cluster(&reader(Node::empty(&Cluster::SHAPE, head, "".into())));
+            let declaration = reader(Node::empty(&Cluster::SHAPE, head, "".into()));
+            let defaults = self.cluster(&declaration, true);
             design.cluster = Cluster { existing: Existing::ALL.to_vec(), sound: true, ..defaults };
             design.pools.push(self.default_pool());
         }

@@ -5,7 +5,7 @@ use crate::language::design::Capability;
 use crate::language::design::define::{Shaped as _, Source as _};
 
 impl Builder<'_, '_> {
-    pub(super) fn cluster(&self, r: &Reader<'_, '_>) -> Cluster {
+    pub(super) fn cluster(&self, r: &Reader<'_, '_>, has_control_plane: bool) -> Cluster {
         let distribution: Distribution =
             r.text("distribution").and_then(|name| Distribution::parse(&name)).unwrap_or_default();
         let enum_value = |name: &str| Value::Word(name.into());
@@ -18,6 +18,7 @@ impl Builder<'_, '_> {
         let r = r.with_derived(&derived);
         let mut cluster = Cluster::read(&r);
         trust::read(&mut cluster, self.lang);
+        cluster.is_layer = !has_control_plane && cluster.supplier(Component::Hosts).is_bundle();
 
         if needs_cidrs(&cluster) && cluster.sound {
             cluster.pods.get_or_insert_with(|| r.default_group());
@@ -105,4 +106,31 @@ fn replaces_cni(cluster: &Cluster) -> Diagnostic {
 /// Returns `10.n.0.0/16`.
 fn default_cidr(n: u8) -> IpNet {
     IpNet::new_assert(IpAddr::from([10, n, 0, 0]), 16)
+}
+
+/// A layer does not know who else uses a namespace that the design names. Its default policies
+/// would cut off their pods.
+pub(super) fn leave_namespaces_to_site(design: &mut Design) {
+    if !design.cluster.is_layer {
+        return;
+    }
+
+    let mut names = Vec::new();
+    for queue in design.queues.iter().filter(|queue| queue.at.set("namespace").is_some()) {
+        names.push(queue.namespace.clone());
+    }
+    for workload in design.workloads.iter().filter(|it| it.at.set("namespace").is_some()) {
+        // A queue's namespace is the bundle's, unless the queue names it too.
+        if design.queues.iter().all(|queue| queue.namespace != workload.namespace) {
+            names.push(workload.namespace.clone());
+        }
+    }
+    for name in design.volumes.iter().flat_map(|volume| &volume.namespaces) {
+        let is_declared = design.queues.iter().any(|queue| queue.namespace == *name)
+            || design.workloads.iter().any(|workload| workload.namespace == *name);
+        if !is_declared {
+            names.push(name.clone());
+        }
+    }
+    design.cluster.site_namespaces.extend(names);
 }

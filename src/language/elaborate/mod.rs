@@ -299,6 +299,7 @@ impl<'l> Builder<'_, 'l> {
 
         design.set_queues(self.read_all(&objects["queue"], |r| self.queue(&design, r)).into());
         design.set_workloads(self.workloads(&design, &objects["workload"]).into());
+        cluster::leave_namespaces_to_site(&mut design);
         self.add_checked_files(&mut design);
         design.gateways = self.read_all(&objects["gateway"], |r| self.gateway(&design, r)).into();
         design.addons = self.read_all(&objects["addon"], |r| self.addon(r)).into();
@@ -345,9 +346,10 @@ impl<'l> Builder<'_, 'l> {
 
     /// Builds the infrastructure: the cluster, racks, hosts, switches, fabrics and networks.
     fn hardware(&self, objects: &FxHashMap<&str, Vec<Rc<Object>>>) -> Design {
+        let has_control_plane = !objects["control_plane"].is_empty();
         let mut design = Design {
             cluster: self
-                .read_all(&objects["cluster"], |r| self.cluster(r))
+                .read_all(&objects["cluster"], |r| self.cluster(r, has_control_plane))
                 .pop()
                 .unwrap_or_default(),
             racks: self.read_all(&objects["rack"], |r| self.rack(r)).into(),

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::chart::Packaging;
 use super::files::{Files, Result};
-use super::operators::{self, Wave};
+use super::operators::{self, Wave, gpu_operator};
 use super::{Addons, Context, Release, pods, validate};
 use crate::language::design::Addon;
 use crate::plan::nodes::ChartValue;
@@ -60,9 +60,15 @@ impl Addons {
         release.span = addon.at.head;
         release.pod_security = addon.pod_security.unwrap_or(release.pod_security);
         set_chart(addon, release, files)?;
-        release.adapt_values();
-        if release.other_version().is_some() && !release.has_own_images() {
-            self.diagnostics.push(pinned_images(addon));
+
+        // A chart that creates the ClusterPolicy also chooses its images.
+        let makes_policy = gpu_operator::makes_policy(c.design)
+            && release.chart.name == gpu_operator::OPERATOR.chart.name;
+        if !makes_policy {
+            release.adapt_values();
+            if release.other_version().is_some() && !release.has_own_images() {
+                self.diagnostics.push(pinned_images(addon));
+            }
         }
 
         let layers = layers(c, addon, files)?;
@@ -73,10 +79,14 @@ impl Addons {
         release.close_document();
         release.remove_unread_nulls();
 
-        self.diagnostics.extend(cluster_policy_value(release));
+        if !makes_policy {
+            self.diagnostics.extend(cluster_policy_value(release));
+        }
         self.diagnostics.extend(dotted_keys(addon, release));
         self.diagnostics.extend(missing_runtime(c, addon, release));
-        release.complete_values();
+        if !makes_policy {
+            release.complete_values();
+        }
         Ok(())
     }
 }

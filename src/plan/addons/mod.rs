@@ -16,7 +16,7 @@ pub mod validate;
 use serde_json::Value;
 
 pub use chart::Chart;
-use operators::{Catalogued, Operator, Wave, calico, cilium};
+use operators::{Catalogued, Operator, Wave, calico, cilium, gpu_operator};
 
 use crate::language::design::{Cni, Design};
 use crate::language::design::{Component, GatewayController, PodSecurity};
@@ -154,7 +154,14 @@ impl Addons {
         let of_volume = prometheus.and_then(|it| operators::prometheus::check_volume(c, it));
         addons.diagnostics.extend(of_volume);
 
-        addons.releases.order_by_key(|release| operators::position(&release.chart.name));
+        // The Network Operator's chart needs the CRDs of Node Feature Discovery.
+        let brings_discovery = gpu_operator::brings_feature_discovery(c.design);
+        addons.releases.order_by_key(|release| match &*release.chart.name {
+            name if brings_discovery && name == versions::GPU_OPERATOR.name => {
+                operators::position(versions::NFD.name)
+            }
+            name => operators::position(name),
+        });
         for index in 0..addons.releases.len() {
             let needs = addons.wave_before(addons.releases[index].wave);
             addons.releases[index].needs.extend(needs);

@@ -310,7 +310,7 @@ fn may_have_other_controllers(cx: &Context) -> bool {
 
 fn may_come_with_controller(cluster: &Cluster) -> bool {
     cluster.supplier(Component::CloudServices).is_distribution()
-        || !cluster.existing.is_empty()
+        || !cluster.components_of_site().is_empty()
         // The bundle turns off the controller of RKE2.
         || cluster.distribution.has(Capability::Router)
 }

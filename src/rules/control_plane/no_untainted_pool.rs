@@ -13,6 +13,11 @@ pub static RULE: Rule = Rule {
 };
 
 fn check(cx: &Context, report: &mut Report) {
+    // A layer lists a node for the operators among its requirements.
+    if cx.design.cluster.is_layer {
+        return;
+    }
+
     // The add-ons of an existing cluster already have their nodes.
     let is_existing = cx.design.cluster.supplier(Component::Kubernetes).is_owner();
     if !cx.whole || is_existing && cx.nodes.addon_pods.is_empty() && cx.design.addons.is_empty() {

@@ -1,4 +1,6 @@
-use crate::language::design::{Capability, Cluster, Component, Design, Family, Pool};
+use crate::language::design::{
+    Capability, Cluster, Component, Design, Existing, Extra, Family, Gitops, Pool, Suggest as _,
+};
 use crate::plan::addons::validate::{is_plain, is_repository};
 use crate::rules::{Case, report_first};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
@@ -30,6 +32,9 @@ fn check(cx: &Context, report: &mut Report) {
         &trust_cases(cx.design),
         report,
     );
+    if cluster.is_layer {
+        report.extend(needs_installer(cluster));
+    }
     for (_, pool) in cx.pools().filter(|(_, pool)| pool.at.set("os").is_some()) {
         report_first(
             &RULE,
@@ -40,6 +45,27 @@ fn check(cx: &Context, report: &mut Report) {
         );
         report.extend(cgroup_v1(cluster, pool));
     }
+}
+
+/// A layer has none of the scripts with which the bundle sets up a GitOps tool or runs its tests.
+fn needs_installer(cluster: &Cluster) -> Option<Diagnostic> {
+    let (field, subject) = if cluster.gitops != Gitops::None {
+        ("gitops", "`gitops`")
+    } else if cluster.allowed_extras().contains(&Extra::Acceptance) {
+        ("extras", "the extra `acceptance`")
+    } else {
+        return None;
+    };
+
+    let existing = Vec::from_iter(cluster.components_of_site().into_iter().map(Existing::as_str));
+    let edit = cluster.at.edit("existing", format!("[{}]", existing.join(", ")));
+    Some(
+        RULE.diagnostic(format!("{subject} needs the installer, but this bundle installs nothing"))
+            .at(cluster.at.field(field), "here")
+            .why("the design has no `control_plane`, no cloud and no existing cluster")
+            .suggest(edit.noting("the bundle then installs the charts"))
+            .or("remove it"),
+    )
 }
 
 /// Source: the default of `failCgroupV1` in k8s.io/kubelet, config/v1beta1/types.go.

@@ -14,6 +14,9 @@ pub static RULE: Rule = Rule {
     ..rule!("unidentified-rail")
 };
 
+const NO_RAIL: &str =
+    "a node whose ports have other names advertises no rail, so RDMA pods stay Pending";
+
 fn check(cx: &Context, report: &mut Report) {
     let cluster = &cx.design.cluster;
     for (_, pool) in cx.pools() {
@@ -48,22 +51,36 @@ fn unknown_name(cluster: &Cluster, ports: Ports) -> Option<Diagnostic> {
         _ => "ls -d /sys/class/infiniband/*/device/net/*",
     };
     let entries = if rail.plane.is_some() { ", with one entry per plane" } else { "" };
-    let platform = match cluster.supplier(Component::Kubernetes).is_owner() {
-        true => "an existing cluster".to_owned(),
-        false => format!("`{}`", cluster.distribution),
-    };
+    let (pool, interface) = (&ports.pool.name, &rail.identity.interface);
+
+    // The site can name its ports, or can have done so.
+    if cluster.supplier(Component::Kubernetes).is_owner() {
+        let names = ports.assumed_names().join("` to `");
+        let message = format!("the RDMA ports of pool `{pool}` must be named `{names}`");
+        let group = nic.split('[').next().unwrap_or(nic);
+        return Some(
+            RULE.diagnostic(message)
+                .with_severity(Severity::Warning)
+                .at(ports.pool.at.field("rdma"), "selects ports by name")
+                .why(NO_RAIL)
+                .help(format!(
+                    "derive a system from `{}` that sets `{field}` on `nic {group}`{entries}, as \
+                    `aic explain layer` shows; `{command}` prints the values",
+                    system.title
+                ))
+                .or("rename the ports and allow this rule"),
+        );
+    }
 
     let message = format!(
-        "pool `{}` selects the interface `{}`, but the bundle cannot rename ports on {platform}",
-        ports.pool.name, rail.identity.interface
+        "pool `{pool}` selects the interface `{interface}`, but the bundle cannot rename ports on \
+        `{}`",
+        cluster.distribution
     );
     Some(
         RULE.diagnostic(message)
             .at(ports.pool.at.field("rdma"), "selects ports by name")
-            .why(
-                "a node whose ports have other names advertises no rail, so RDMA pods stay \
-                Pending",
-            )
+            .why(NO_RAIL)
             .help(format!(
                 "set `{field}` on `nic {nic}` of system `{}`{entries}; `{command}` prints \
                 the values",

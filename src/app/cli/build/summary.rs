@@ -18,7 +18,14 @@ use crate::support::base::names::{count_of, grouped};
 /// Summarizes the cluster and the written files after a build.
 pub fn summary(c: &Compilation, dir: &Path, written: Written, files: usize) -> String {
     let d = &c.design;
-    let mut lines = vec![cluster_line(c)];
+    let mut lines = Vec::new();
+    if d.cluster.is_layer {
+        lines.push(format!(
+            "{}, because the design has no `control_plane`.",
+            pages::layer::INSTALLS_NOTHING
+        ));
+    }
+    lines.push(cluster_line(c));
     let views = pools::all(c);
     for (id, pool) in d.pools.with_ids() {
         lines.push(pool_line(pool, views.iter().find(|view| view.id == id)));

@@ -18,7 +18,7 @@ use serde_json::Value;
 use super::disks;
 use super::manifest_releases::Paths;
 use super::scope;
-use super::{Fact, UNKNOWN, When, gitops, overrides, versions};
+use super::{Fact, UNKNOWN, When, gitops, gpu_values, overrides, versions};
 use super::{host_networks, node_labels};
 use crate::compare::differences::fields::{self, Field, Path, Step};
 use crate::compare::differences::files::{self, Difference, File};
@@ -587,6 +587,9 @@ impl ImpactAnalyzer<'_> {
             field.or(fields.first()).map_or_else(String::new, |field| field.path.pointer());
         let devices = match &*new.file {
             machines::MIG_LAYOUTS => machines::repartitioned(self.before, self.after),
+            gpu_values::FILE if !fields.iter().any(gpu_values::is_of_driver) => {
+                machines::repartitioned(self.before, self.after)
+            }
             file => hosts_on_changed_ports(file, &fields).unwrap_or_default(),
         };
         if new.file == machines::MIG_LAYOUTS && machines::keeps_layouts([&old.value, &new.value]) {
@@ -672,6 +675,7 @@ impl ImpactAnalyzer<'_> {
 
             let fact = match release.and_then(|paths| paths.judge(field)) {
                 Some(fact) => fact,
+                None if self.keeps_partitions(sides[1], field) => impact::hosts::OTHER_LAYOUTS,
                 None => {
                     let refusal = impact::creation::refusal(&sides[1].value, field);
                     self.with_overrides(sides, field, refusal.or_else(|| rule_of(field)))
@@ -680,6 +684,13 @@ impl ImpactAnalyzer<'_> {
             facts.push((fact, index));
         }
         facts
+    }
+
+    /// Whether a layer only gains or loses MIG layouts. The labels of the nodes then tell the rest.
+    fn keeps_partitions(&self, values: &Object, field: &Field) -> bool {
+        values.file == gpu_values::FILE
+            && gpu_values::is_of_layouts(field)
+            && machines::repartitioned(self.before, self.after).is_empty()
     }
 
     /// The fact for a changed field. A patch or a chart value replaces a mild `rule`.

@@ -2,6 +2,7 @@
 
 #[cfg(not(target_arch = "wasm32"))]
 mod dependencies;
+pub(crate) mod operations;
 pub(crate) mod owner;
 pub(crate) mod patch;
 pub(crate) mod protect;

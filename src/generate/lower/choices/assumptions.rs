@@ -95,10 +95,9 @@ impl Assumptions<'_> {
 
     fn of_toolkit(&mut self, artifacts: &Artifacts) {
         let design = &self.c.design;
-        let objects = artifacts.documents_under("kubernetes/gpu/");
-        if design.toolkit_reads_file()
-            && objects.iter().any(|(_, it)| it.value["kind"] == "ClusterPolicy")
-        {
+        let has_policy = artifacts.has_path("kubernetes/gpu/clusterpolicy.yaml")
+            || design.cluster.is_layer && artifacts.has_path("install/gpu-operator/values.yaml");
+        if design.toolkit_reads_file() && has_policy {
             // The playbook writes a complete file, but keeps one that already works.
             let article = if design.installs_cluster() { "An existing" } else { "The nodes'" };
             self.without_field(format!(
@@ -368,10 +367,11 @@ impl Assumptions<'_> {
             && !cluster.supplier(Component::ControlPlane).is_distribution()
             && design.control_plane.as_ref().is_none_or(|plane| !plane.managed)
         {
-            self.add(
-                "The API servers listen on port 6443",
-                "`control_plane : managed` selects 443",
-            );
+            let remedy = match cluster.is_layer {
+                true => "no field; use a `patch`",
+                false => "`control_plane : managed` selects 443",
+            };
+            self.add("The API servers listen on port 6443", remedy);
         }
 
         let absent = set_of(
@@ -383,10 +383,11 @@ impl Assumptions<'_> {
             let is_scheduler = component == Existing::Scheduler;
             let component =
                 if is_scheduler { cluster.scheduler.to_string() } else { component.to_string() };
-            self.add(
-                format!("The cluster has no `{component}`, so the bundle installs it"),
-                format!("`existing` in `cluster {}`", cluster.name),
-            );
+            let fact = match cluster.is_layer {
+                true => format!("Your `{component}` gets the bundle's values and objects"),
+                false => format!("The cluster has no `{component}`, so the bundle installs it"),
+            };
+            self.add(fact, format!("`existing` in `cluster {}`", cluster.name));
         }
     }
 

@@ -92,6 +92,8 @@ impl Entry {
 }
 
 pub(crate) const SCRIPT: &str = "script";
+/// Whoever follows the first page of a layer.
+pub(crate) const SITE: &str = "site";
 const CONTROLLER: &str = "controller";
 
 /// What `--uninstall` must know about an add-on. A storage driver has the name that its volumes
@@ -155,6 +157,11 @@ pub(super) fn lower(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
         entries.push(Entry::new("file", path, CONTROLLER));
     }
 
+    if c.design.cluster.is_layer {
+        for entry in entries.iter_mut().filter(|entry| entry.installer == SCRIPT) {
+            entry.installer = SITE.into();
+        }
+    }
     artifacts.text(PATH, write(entries));
 }
 

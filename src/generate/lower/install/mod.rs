@@ -5,6 +5,7 @@ pub(crate) mod contents;
 mod flux;
 mod helmfile;
 pub(crate) mod inventory;
+pub(super) mod layer;
 mod olm;
 pub(super) mod order;
 pub(crate) mod replicas;
@@ -23,13 +24,16 @@ use crate::generate::Compilation;
 use crate::language::design::Gitops;
 use crate::plan::addons::Chart;
 use crate::plan::addons::Release;
-use crate::plan::addons::operators::{self, Wave};
+use crate::plan::addons::operators::{self, Wave, gpu_operator};
 use crate::support::base::folder::Folder;
 use order::Order;
 
 /// Writes `install/`.
 pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
-    waits::lower(c, artifacts);
+    // Only the scripts read this table.
+    if !c.design.cluster.is_layer {
+        waits::lower(c, artifacts);
+    }
     if !has_operators(c) {
         return;
     }
@@ -97,9 +101,9 @@ fn lower_releases(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
             .for_each(|(path, text)| artifacts.text(format!("install/{directory}/{path}"), text));
     }
     match c.design.cluster.gitops {
-        Gitops::None => values(releases, artifacts),
+        Gitops::None => values(c, releases, artifacts),
         Gitops::Helmfile => {
-            values(releases, artifacts);
+            values(c, releases, artifacts);
             helmfile::lower(c, order, artifacts);
         }
         Gitops::Argocd => argocd::lower(c, order, artifacts),
@@ -108,7 +112,7 @@ fn lower_releases(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
 }
 
 /// Writes one directory per operator, with its Helm values or Kustomize overlay.
-fn values(releases: &[&Release], artifacts: &mut Artifacts) {
+fn values(c: &Compilation, releases: &[&Release], artifacts: &mut Artifacts) {
     for release @ Release { source, .. } in releases {
         let chart = &release.chart;
         artifacts.objects(
@@ -119,7 +123,12 @@ fn values(releases: &[&Release], artifacts: &mut Artifacts) {
             let listing = patched(release, source).into_iter().collect();
             artifacts.objects(format!("install/{}/kustomization.yaml", chart.name), listing);
         } else if !chart.is_definitions() {
-            let document = Document::file(&release.values, source, Default::default());
+            let has_policy = chart.name == gpu_operator::OPERATOR.chart.name
+                && gpu_operator::makes_policy(&c.design);
+            let document = match has_policy {
+                true => super::kubernetes::gpu::chart_values(c, release),
+                false => Document::file(&release.values, source, Default::default()),
+            };
             let document = explain(document, "", release);
             artifacts.objects(format!("install/{}/values.yaml", chart.name), vec![document]);
         }

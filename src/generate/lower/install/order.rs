@@ -167,8 +167,12 @@ fn apply_once(steps: &mut Vec<Step>, folders: Vec<Folder>) {
     }
 }
 
+/// The operands of a catalog's operators need the CRDs of the subscriptions.
+pub(super) const SUBSCRIBED: &str = "kubectl wait --for=jsonpath='{.status.state}'=AtLatestKnown \
+    subscriptions.operators.coreos.com --all --all-namespaces --timeout=20m";
+
 /// Waits for the NVIDIA Container Toolkit. It retries, because the restart interrupts kubectl.
-const RESTART: &str = "(for _ in 1 2 3 4; do if kubectl wait clusterpolicies.nvidia.com --all \
+pub(super) const RESTART: &str = "(for _ in 1 2 3 4; do if kubectl wait clusterpolicies.nvidia.com --all \
     --for=jsonpath='{.status.state}'=ready --timeout=10m; then exit; fi; sleep 30; done; false)";
 
 fn waits(c: &Compilation, artifacts: &Artifacts, folder: Folder) -> Waits {

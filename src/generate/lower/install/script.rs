@@ -117,10 +117,13 @@ impl Step {
 /// Writes `install/install.sh` and its tools, and returns the programs that they call. Must run
 /// after all manifests are generated.
 pub fn lower(c: &Compilation, artifacts: &mut Artifacts) -> Vec<&'static str> {
-    super::replicas::lower(c, artifacts);
-
     let order = Order::new(c, artifacts);
     inventory::lower(c, &order, artifacts);
+    if c.design.cluster.is_layer {
+        return programs(c, &order);
+    }
+
+    super::replicas::lower(c, artifacts);
     let workloads = workload_resources();
     for (path, text) in TOOLS {
         artifacts.text(path, text.replace("@WORKLOADS@", &workloads));
@@ -207,7 +210,7 @@ fn programs(c: &Compilation, order: &Order) -> Vec<&'static str> {
     if order.releases.iter().any(|release| release.chart.is_folder()) {
         programs.push("git");
     }
-    if !c.design.routes().is_empty() {
+    if !c.design.routes().is_empty() && !c.design.cluster.is_layer {
         programs.push("curl");
     }
     programs
@@ -264,12 +267,7 @@ fn catalog(order: &Order) -> Step {
         commands.push(Command::apply(directory.path));
     }
 
-    // The operands need the CRDs of the subscriptions.
-    let wait = shell(
-        "kubectl wait --for=jsonpath='{.status.state}'=AtLatestKnown \
-        subscriptions.operators.coreos.com --all --all-namespaces --timeout=20m",
-    );
-    commands.insert(commands.len().min(1), wait);
+    commands.insert(commands.len().min(1), shell(order::SUBSCRIBED));
     Step::new("Install the catalog operators", commands)
 }
 

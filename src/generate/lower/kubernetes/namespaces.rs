@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use super::super::Artifacts;
 use super::super::object::Document;
 use super::Input;
+use crate::generate::Compilation;
 use crate::plan::nodes::privileges::DevicePrivileges;
 
 use crate::language::design::GATEWAYS;
@@ -79,7 +80,13 @@ pub fn namespace_file(folder: &str, namespace: &str) -> String {
 /// Generates `namespaces/`.
 pub(super) fn lower(input: &Input, artifacts: &mut Artifacts) {
     let owners = owners(input.design(), &input.compilation.manifests);
-    let mut taken = write_operator_namespaces(input, &owners, artifacts);
+    let (of_operators, mut taken) = operator_namespaces(input, &owners);
+    // In a layer, whoever installs a chart creates its namespace.
+    if !input.design().cluster.is_layer {
+        for (name, namespace) in of_operators {
+            write(artifacts, name, namespace);
+        }
+    }
     write_monitoring_namespace(input, &mut taken, artifacts);
     if let Some(gateway) =
         input.design().gateways.iter().find(|gateway| !gateway.controller.is_sites())
@@ -106,12 +113,26 @@ fn write(artifacts: &mut Artifacts, name: &str, namespace: Document) {
     artifacts.objects(namespace_file("namespaces", name), vec![namespace]);
 }
 
-/// Writes the operator namespaces and returns the names in use.
-fn write_operator_namespaces<'a>(
+/// The namespaces that the site creates for the charts of a layer. Empty for other bundles.
+pub(in crate::generate::lower) fn of_charts(
+    c: &Compilation,
+    artifacts: &Artifacts,
+) -> Vec<Document> {
+    if !c.design.cluster.is_layer {
+        return Vec::new();
+    }
+
+    let (mut all, _) = operator_namespaces(&Input::new(c), &owners(&c.design, &c.manifests));
+    all.retain(|(name, _)| !artifacts.files.contains_key(&namespace_file("namespaces", name)));
+    all.into_iter().map(|(_, namespace)| namespace).collect()
+}
+
+/// The namespaces that the operators need, and all names that are in use.
+fn operator_namespaces<'a>(
     input: &Input<'a>,
     owners: &Owners,
-    artifacts: &mut Artifacts,
-) -> BTreeSet<&'a str> {
+) -> (Vec<(&'a str, Document)>, BTreeSet<&'a str>) {
+    let mut needed = Vec::new();
     let mut taken = BTreeSet::from(["kube-system"]);
     let cluster = &input.design().cluster;
     let installed = input.compilation.addons.existing.iter();
@@ -137,11 +158,11 @@ fn write_operator_namespaces<'a>(
             let is_stated = charts.any(|chart| chart.pod_security.is_some())
                 || release.pinned.is_none() && level.is_some() && !cluster.has_namespace(name);
             if (name != "default" || is_stated) && taken.insert(name) {
-                write(artifacts, name, operator_namespace(input, release, name, level));
+                needed.push((name, operator_namespace(input, release, name, level)));
             }
         }
     }
-    taken
+    (needed, taken)
 }
 
 /// Writes the namespace for OpenShift monitors and rules, unless an operator already uses it.

@@ -69,6 +69,9 @@ fn apply_script(input: &Input, artifacts: &mut Artifacts) -> String {
     if input.supplier(Component::Kubernetes).is_owner() {
         script = script.replacen(SET_TAINTS, "", 1);
     }
+    if input.design().cluster.is_layer {
+        return script;
+    }
     script.replacen(ENTER_DIRECTORY, &format!("{FIX_CONTEXT}{ENTER_DIRECTORY}"), 1)
 }
 

@@ -9,6 +9,7 @@ use crate::language::design::devices::{Agent, Gpus, Ports};
 use crate::language::design::{
     Addition, Capability, Cluster, Component, Existing, Pool, PoolId, Scheduler, StorageKind,
 };
+use crate::plan::nodes::privileges::DevicePrivileges;
 use crate::plan::nodes::{Resources, resources, runtime};
 use crate::support::base::compact::set_of;
 use crate::support::base::escape::code;
@@ -16,7 +17,7 @@ use crate::support::base::names::list_of;
 
 pub(super) fn all(c: &Compilation) -> Vec<Need> {
     let mut needs = Vec::new();
-    for &component in &c.design.cluster.existing {
+    for component in c.design.cluster.components_of_site() {
         let source = format!("existing.{component}");
         for text in of_cluster(c, component) {
             needs.push(Need::manual("Setting", "", &source, text));
@@ -37,7 +38,36 @@ pub(super) fn all(c: &Compilation) -> Vec<Need> {
         }
     }
     needs.extend(constraints(c));
+    if c.design.cluster.is_layer {
+        needs.extend(of_layer(c).into_iter().map(|text| Need::manual("Setting", "", "", text)));
+    }
     needs
+}
+
+/// What the scripts of another bundle would check or create.
+fn of_layer(c: &Compilation) -> Vec<String> {
+    let cluster = &c.design.cluster;
+    let mut needs = Vec::new();
+
+    let has_untainted_pool = c.nodes.taints.iter().any(Vec::is_empty);
+    if !has_untainted_pool && !c.addons.releases.is_empty() {
+        needs.push("A node without a taint, for the controllers of the charts".into());
+    }
+
+    // The bundle sets the level only in its own namespaces.
+    if cluster.supplier(Component::Namespaces).is_bundle() {
+        for (name, privileges) in c.device_privileges() {
+            if cluster.has_namespace(name) {
+                needs.push(privileged_namespace(name, *privileges));
+            }
+        }
+    }
+    needs
+}
+
+fn privileged_namespace(name: &str, privileges: DevicePrivileges) -> String {
+    let reason = if privileges.shares_ipc { privileges.reason() } else { "RDMA pods lock memory" };
+    format!("Set the Pod Security level of namespace `{name}` to `privileged`, because {reason}")
 }
 
 /// Whether a pool states a setting that the component must have.
@@ -114,16 +144,7 @@ fn of_cluster(c: &Compilation, component: Existing) -> Vec<String> {
                 );
             }
             for (name, privileges) in c.device_privileges() {
-                let reason = if privileges.shares_ipc {
-                    privileges.reason()
-                } else {
-                    "RDMA pods lock memory"
-                };
-                needs.push(format!(
-                    "Set the Pod Security level of namespace `{name}` to `privileged`, \
-                    because {}",
-                    reason
-                ));
+                needs.push(privileged_namespace(name, *privileges));
             }
         }
         Existing::Scheduler
@@ -224,6 +245,10 @@ fn of_hosts(c: &Compilation, id: PoolId) -> Vec<String> {
     if let Some(ports) = Ports::of(&c.design, pool) {
         if ports.mode.by_network_operator() {
             needs.push("each host must have the RDMA driver of its NICs".into());
+        }
+        let names = ports.assumed_names().join("` to `");
+        if !names.is_empty() && c.design.cluster.supplier(Component::NetworkOperator).is_bundle() {
+            needs.push(format!("the RDMA ports must be named `{names}`"));
         }
         for congestion in ports.fabrics().filter_map(|fabric| fabric.congestion()) {
             needs.push(format!(

@@ -107,7 +107,9 @@ pub(super) fn missing(
     artifacts: &Artifacts,
     applied: &[Applied],
 ) -> (Vec<Need>, Vec<Required>) {
-    let provided = provided(artifacts, applied);
+    let mut provided = provided(artifacts, applied);
+    let of_charts = crate::generate::lower::kubernetes::namespaces::of_charts(c, artifacts);
+    provided.extend(of_charts.iter().filter_map(|it| Reference::to(&it.value)).map(parts));
     let is_provided = |name: &Name| provided.contains(&[&*name.kind, &name.namespace, &name.name]);
     let mut named = named(applied, &provided);
     let mut needs = Vec::new();

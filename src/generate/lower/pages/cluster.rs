@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use super::table::{Files, Table, section};
 use crate::generate::Compilation;
+use crate::generate::lower::artifacts::operations::for_bundle;
 use crate::generate::lower::settings::Settings;
 use crate::generate::view::Totals;
 use crate::generate::view::fabrics::{self, FabricView};
@@ -43,8 +44,8 @@ pub(super) fn span(items: &[String]) -> String {
 pub(crate) fn sentence(c: &Compilation) -> String {
     let (design, totals) = (&c.design, Totals::of(c));
     let cluster = &design.cluster;
-    let article =
-        if cluster.supplier(Component::Kubernetes).is_owner() { "an existing" } else { "a" };
+    let exists = cluster.supplier(Component::Kubernetes).is_owner() && !cluster.is_layer;
+    let article = if exists { "an existing" } else { "a" };
     let bound = if design.pools.iter().any(|pool| design.scales(pool)) { "up to " } else { "" };
 
     let others = OtherHosts::of(c);
@@ -177,6 +178,7 @@ impl Page<'_> {
 
     fn recovery(&self) -> String {
         let table = super::recovery::table(self.c, self.files);
+        let table = for_bundle(&self.c.design.cluster, table);
         table
             + self.release
             + super::recovery::missing_alerts(self.c)

@@ -24,7 +24,7 @@ pub(super) fn page(bundle: &Bundle) -> String {
     out.extend(existing(&c.design.cluster, needs));
     write_prerequisites(needs, &mut out);
     out += &patched::note(bundle.settings, patched::SERVERS_AND_NAMES, "Servers and DNS names");
-    write_notes(c, &mut out);
+    out += &notes(c);
 
     if bundle.page_of_restrictions() == PATH {
         out += &restrictions::section(bundle);
@@ -98,7 +98,7 @@ fn write_prerequisites(needs: &[Need], out: &mut String) {
 }
 
 /// Lists the limits that follow from the defaults, and need no change of the design.
-fn write_notes(c: &Compilation, out: &mut String) {
+pub(super) fn notes(c: &Compilation) -> String {
     let unchecked = unchecked_access(&c.design);
     let mut notes = Vec::from_iter(unchecked.iter().map(String::as_str));
 
@@ -126,9 +126,10 @@ fn write_notes(c: &Compilation, out: &mut String) {
         );
     }
 
-    if !notes.is_empty() {
-        let _ = writeln!(out, "\n## Notes\n\n- {}", notes.join("\n- "));
+    if notes.is_empty() {
+        return String::new();
     }
+    format!("\n## Notes\n\n- {}\n", notes.join("\n- "))
 }
 
 /// Where the bundle cannot keep the members of a queue from a file server or a BMC.

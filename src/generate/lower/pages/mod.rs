@@ -6,6 +6,7 @@ pub(crate) mod cluster;
 mod first;
 pub(crate) mod hosts;
 pub(super) mod installation;
+pub(crate) mod layer;
 mod network;
 mod operators;
 mod patched;
@@ -35,6 +36,7 @@ use crate::generate::picture::overview;
 use crate::language::design::{Component, Distribution};
 use table::Files;
 
+const FIRST: &str = "README.md";
 const USERS: &str = "users/README.md";
 
 /// The final files without the pages, and the facts about them.
@@ -57,27 +59,37 @@ impl Bundle<'_> {
     }
 
     fn page_of_restrictions(&self) -> &'static str {
-        if self.artifacts.has_path("users/") { USERS } else { installation::PATH }
+        if self.artifacts.has_path("users/") { USERS } else { self.page_of_installation() }
     }
 
     fn page_of_unexecuted_features(&self) -> &'static str {
-        if self.artifacts.has_path("acceptance/") { acceptance::PATH } else { installation::PATH }
+        if self.artifacts.has_path("acceptance/") {
+            acceptance::PATH
+        } else {
+            self.page_of_installation()
+        }
+    }
+
+    fn page_of_installation(&self) -> &'static str {
+        if self.c.design.cluster.is_layer { FIRST } else { installation::PATH }
     }
 }
 
 /// Each page with its path.
 pub(super) fn all(bundle: &Bundle) -> Vec<(String, Content)> {
     let Bundle { c, artifacts, .. } = *bundle;
-    let texts = [
-        (acceptance::PATH, acceptance::page(bundle)),
-        ("cluster/README.md", platforms::page(bundle)),
-        ("control-plane/README.md", hosts::control_plane_page(bundle)),
-        (hosts::PATH, hosts::page(bundle)),
-        (installation::PATH, Some(installation::page(bundle))),
-        ("install/contents.md", Some(review::page(c, artifacts))),
-        ("storage/plan.md", storage::page(c, bundle.settings)),
-        (USERS, users_page(bundle)),
-    ];
+    let mut texts =
+        vec![("storage/plan.md", storage::page(c, bundle.settings)), (USERS, users_page(bundle))];
+    if !c.design.cluster.is_layer {
+        texts.extend([
+            (acceptance::PATH, acceptance::page(bundle)),
+            ("cluster/README.md", platforms::page(bundle)),
+            ("control-plane/README.md", hosts::control_plane_page(bundle)),
+            (hosts::PATH, hosts::page(bundle)),
+            (installation::PATH, Some(installation::page(bundle))),
+            ("install/contents.md", Some(review::page(c, artifacts))),
+        ]);
+    }
 
     let mut pages = Vec::new();
     for (path, text) in texts {
@@ -95,7 +107,7 @@ pub(super) fn all(bundle: &Bundle) -> Vec<(String, Content)> {
 
     let paths = artifacts.files.keys().chain(pages.iter().map(|(path, _)| path));
     let first = first::page(bundle, Files(paths.filter(|path| is_linked(path)).cloned().collect()));
-    pages.push(("README.md".into(), Content::Stream(first)));
+    pages.push((FIRST.into(), Content::Stream(first)));
     pages
 }
 

@@ -91,7 +91,7 @@ fn introduction(gitops: Gitops) -> &'static str {
 }
 
 /// A warning about a chart that is not documented for the cluster's version of Kubernetes.
-fn undocumented_version(c: &Compilation, chart: &versions::Chart) -> Option<String> {
+pub(super) fn undocumented_version(c: &Compilation, chart: &versions::Chart) -> Option<String> {
     let (first, last) = chart.kubernetes?;
     let minor = versions::minor(&c.design.cluster.kubernetes)?;
     let oldest = if first == 0 { "up".into() } else { format!("1.{first}") };
@@ -215,7 +215,7 @@ fn commands(c: &Compilation, order: &Order) -> String {
     )
 }
 
-fn notes(c: &Compilation) -> String {
+pub(super) fn notes(c: &Compilation) -> String {
     let mut out = String::new();
     if c.design.cluster.gitops.controlled() {
         for objects in

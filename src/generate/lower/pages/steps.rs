@@ -200,7 +200,7 @@ fn nodes(c: &Compilation, artifacts: &Artifacts) -> Option<Step> {
 }
 
 /// Describes the reboots that the network operator causes on hosts with SR-IOV virtual functions.
-fn reboots(c: &Compilation) -> Option<String> {
+pub(super) fn reboots(c: &Compilation) -> Option<String> {
     if !c.design.cluster.supplier(Component::NetworkOperator).is_bundle() {
         return None;
     }

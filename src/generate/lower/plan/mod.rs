@@ -57,6 +57,9 @@ pub struct Plan<'a> {
     /// The minor version whose defaults the bundle has.
     aic: String,
     cluster: Cluster<'a>,
+    /// Whether the bundle installs nothing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    layer: bool,
     /// The components that the cluster has, with those that others imply.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     existing: Vec<design::Existing>,
@@ -447,6 +450,7 @@ pub fn plan(c: &Compilation) -> Plan<'_> {
     let d = &c.design;
     Plan {
         format: 1,
+        layer: d.cluster.is_layer,
         existing: existing(&c.design.cluster),
         extras: c.design.cluster.allowed_extras(),
         aic: crate::language::design::Minor::CURRENT.to_string(),

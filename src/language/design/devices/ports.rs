@@ -102,11 +102,6 @@ impl<'a> Ports<'a> {
         Chain::of(self.mode, fabric.is_infiniband())
     }
 
-    /// The value of the `netns_mode` option of `ib_core`: 0 is exclusive, and 1 is shared.
-    pub fn netns_mode(self) -> u8 {
-        u8::from(!self.mode.exclusive())
-    }
-
     /// Whether the SR-IOV operator selects the exclusive mode. It then reboots a node until its
     /// kernel has [`EXCLUSIVE_MODE`], and otherwise until it lacks that argument. It cannot edit
     /// every boot loader, so it gets this task only on OpenShift and on the hosts of others.
@@ -114,6 +109,21 @@ impl<'a> Ports<'a> {
     pub(crate) fn has_mode_of_operator(self) -> bool {
         !self.design.installs_cluster()
             || self.design.cluster.distribution.has(Capability::OperatorCatalog)
+    }
+
+    /// The first and the last name by which the bundle selects a port, although it neither knows
+    /// nor sets that name. Empty if there is no such port.
+    pub(crate) fn assumed_names(self) -> Vec<&'a str> {
+        let mut names = Vec::new();
+        for rail in &self.layout.rails {
+            if rail.needs_name(self.mode)
+                && rail.identity.naming == super::identity::Naming::Unknown
+            {
+                names.truncate(1);
+                names.push(rail.identity.interface.as_str());
+            }
+        }
+        names
     }
 
     /// The argument that the host files add for the exclusive mode.

@@ -3,8 +3,10 @@
 use serde_json::{Value, json};
 
 use super::{Catalogued, Existing, Operator, Wave, control_plane_toleration, for_gpu};
-use crate::language::design::GpuVendor;
+use crate::language::design::{Component, Design, GpuVendor};
 use crate::plan::addons::Context;
+use crate::plan::nodes::NodeTaint;
+use crate::plan::objects::kinds::agent_tolerations;
 use crate::support::base::folder::Folder;
 use crate::support::versions::{self, packages};
 
@@ -19,7 +21,10 @@ pub const OPERATOR: Operator = Operator {
         for_gpu(c, GpuVendor::Nvidia)
     },
     values,
-    reasons: |_| {
+    reasons: |c| {
+        if makes_policy(c.design) {
+            return &[("/nfd", "Node Feature Discovery has a release of its own.")];
+        }
         &[
             (
                 "/clusterPolicy",
@@ -35,7 +40,64 @@ pub const OPERATOR: Operator = Operator {
     ..Operator::changing(super::on_hosts::nvidia_gpus)
 };
 
-fn values(_: &Context) -> Value {
+/// Whether the chart creates the ClusterPolicy from its values. The site of a layer can have a chart
+/// before 26.7, which always creates one. OpenShift's operator has no chart.
+pub(crate) fn makes_policy(design: &Design) -> bool {
+    design.cluster.is_layer && OPERATOR.catalogued(design.cluster.distribution).is_none()
+}
+
+/// Whether the chart's own Node Feature Discovery replaces a separate release.
+pub(crate) fn brings_feature_discovery(design: &Design) -> bool {
+    let cluster = &design.cluster;
+    let mut vendors = design
+        .pools
+        .iter()
+        .filter(|pool| pool.gpu.is_some())
+        .map(|it| design.gpu_vendor(it))
+        .peekable();
+
+    // It labels only NVIDIA's GPUs, and `images.csv` would lack its image.
+    makes_policy(design)
+        && vendors.peek().is_some()
+        && vendors.all(|vendor| vendor == GpuVendor::Nvidia)
+        && cluster.mirrors().is_empty()
+        && cluster.supplier(Component::NodeFeatureDiscovery).is_bundle()
+        && design.addons.iter().all(|addon| addon.name != versions::NFD.name)
+}
+
+/// The values of a layer. The generator adds those of the ClusterPolicy.
+fn values_with_policy(c: &Context) -> Value {
+    if !brings_feature_discovery(c.design) {
+        return json!({ "nfd": { "enabled": false } });
+    }
+
+    let taints = c.nodes.agent_taints.iter().flatten();
+    let Some(mut tolerations) = tolerations_beside_gpus(taints) else { return json!({}) };
+    tolerations.insert(0, control_plane_toleration());
+    json!({ "node-feature-discovery": { "worker": { "tolerations": tolerations } } })
+}
+
+/// The chart's own toleration and those for the taints, because Helm replaces a list. `None` if the
+/// chart's is enough.
+pub(crate) fn tolerations_beside_gpus<'a>(
+    taints: impl Iterator<Item = &'a NodeTaint>,
+) -> Option<Vec<Value>> {
+    let own = json!({ "key": "nvidia.com/gpu", "operator": "Exists", "effect": "NoSchedule" });
+    let mut all = Vec::from_iter(agent_tolerations(taints).iter().map(|it| json!(it)));
+    all.retain(|toleration| *toleration != own);
+    if all.is_empty() {
+        return None;
+    }
+
+    all.insert(0, own);
+    Some(all)
+}
+
+fn values(c: &Context) -> Value {
+    if makes_policy(c.design) {
+        return values_with_policy(c);
+    }
+
     json!({
         "clusterPolicy": { "deployCR": false }, "gpuCluster": { "deployCR": false },
         "nfd": { "enabled": false, "nodefeaturerules": false }, "psa": { "enabled": false },

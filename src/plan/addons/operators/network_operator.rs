@@ -10,20 +10,22 @@ use crate::plan::addons::Context;
 use crate::support::base::folder::Folder;
 use crate::support::versions::{self, packages};
 
+const DRIVER: (&str, &str) = (
+    "/sriov-network-operator/sriovOperatorConfig/configDaemonNodeSelector",
+    "The nodes use the host's NIC driver, so there is no driver container to wait for.",
+);
+
 /// The NVIDIA Network Operator release.
 pub const OPERATOR: Operator = Operator {
     chart: &versions::NETWORK_OPERATOR,
     wave: Wave::Hardware,
     wanted: |c| for_rdma(c, Rdma::by_network_operator),
     values,
-    reasons: |_| {
-        &[
-            ("/nfd/enabled", "Node Feature Discovery is installed as a separate release."),
-            (
-                "/sriov-network-operator/sriovOperatorConfig/configDaemonNodeSelector",
-                "The nodes use the host's NIC driver, so there is no driver container to wait for.",
-            ),
-        ]
+    reasons: |c| {
+        if super::gpu_operator::brings_feature_discovery(c.design) {
+            return &[("/nfd/enabled", "The GPU Operator brings Node Feature Discovery."), DRIVER];
+        }
+        &[("/nfd/enabled", "Node Feature Discovery is installed as a separate release."), DRIVER]
     },
     catalogued: Some(Catalogued {
         package: &packages::NETWORK_OPERATOR,

@@ -42,6 +42,9 @@ fn wanted(c: &Context) -> Option<String> {
     if c.design.cluster.distribution.brings_gpu_plugin() {
         return None; // No operator needs the labels.
     }
+    if super::gpu_operator::brings_feature_discovery(c.design) {
+        return None;
+    }
     let pools = &c.design.pools;
     pools
         .iter()

@@ -15,9 +15,16 @@ use crate::support::base::compact::map_of;
 /// Generates the mig-parted ConfigMap if any pool uses MIG.
 pub(super) fn lower(input: &Input, artifacts: &mut Artifacts) {
     let Some((Gpus { pool, .. }, _)) = pools(input).next() else { return };
-    let map = file_config_map("config.yaml", yaml::text(&mig_layouts(input)));
+    let map = file_config_map(FILE, layouts_file(input));
     let document = for_operator(input, (&pool.at, "gpu.mig"), "mig-parted-config", map);
     artifacts.objects("kubernetes/gpu/mig-parted-config.yaml", vec![document]);
+}
+
+/// The key of the layouts in the ConfigMap.
+pub(super) const FILE: &str = "config.yaml";
+
+pub(super) fn layouts_file(input: &Input) -> String {
+    yaml::text(&mig_layouts(input))
 }
 
 fn pools<'a>(input: &'a Input<'a>) -> impl Iterator<Item = (Gpus<'a>, &'a Mig)> {

@@ -14,6 +14,7 @@ pub(crate) mod user_claims;
 
 pub use dra::{Claims, claims};
 pub use modules::{ANY_TOPOLOGY, Modules};
+pub(in crate::generate::lower) use nvidia::chart_values;
 
 use k8s_openapi::api::core::v1::Toleration;
 

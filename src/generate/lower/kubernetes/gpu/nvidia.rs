@@ -1,6 +1,10 @@
 //! Configures NVIDIA GPUs with a GPU Operator ClusterPolicy, and with one NVIDIADriver per pool if
 //! the pools use different drivers.
 
+mod values;
+
+pub(in crate::generate::lower) use values::chart_values;
+
 use super::super::super::kinds::nvidia::{
     CcManager, ClusterPolicy, ClusterPolicySpec, Daemonsets, Driver, NVIDIADriver,
     NVIDIADriverSpec, Operand, OperandConfig, Operator, SandboxWorkloads, ServiceMonitor, Switch,
@@ -17,6 +21,7 @@ use crate::language::design::devices::Gpus;
 use crate::language::design::{
     Allocation, Capability, Cluster, Design, GpuVendor, Pool, PoolGpu, Runtime,
 };
+use crate::plan::addons::operators::gpu_operator;
 use crate::support::versions::{self, Image};
 
 /// Generates the configuration for the NVIDIA GPU Operator.
@@ -26,11 +31,16 @@ pub(super) fn lower(input: &Input, artifacts: &mut Artifacts) {
     if pools.is_empty() || distribution.brings_gpu_plugin() {
         return;
     }
-    artifacts.objects("kubernetes/gpu/clusterpolicy.yaml", vec![cluster_policy(input)]);
     artifacts.objects("kubernetes/gpu/nvidiadrivers.yaml", drivers(input, &pools));
     if !input.design().cluster.has_gpu_driver() {
         modules::lower(input, &pools, artifacts);
     }
+
+    // The chart of a layer creates the remaining objects from its values.
+    if gpu_operator::makes_policy(input.design()) {
+        return;
+    }
+    artifacts.objects("kubernetes/gpu/clusterpolicy.yaml", vec![cluster_policy(input)]);
     plugin::lower(input, artifacts);
     mig::lower(input, artifacts);
 }

@@ -89,7 +89,7 @@ impl Sharing {
 }
 
 /// The default configuration and the per-pool configurations, keyed by pool name.
-fn plugin_configs(input: &Input) -> StringMap {
+pub(super) fn plugin_configs(input: &Input) -> StringMap {
     let mut configs = string_map([("default", plugin_config("none", None))]);
     for gpus in Gpus::of_vendor(input.design(), GpuVendor::Nvidia) {
         let Some(name) = gpus.plugin_config() else { continue };

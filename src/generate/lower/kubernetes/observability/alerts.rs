@@ -11,6 +11,7 @@ use super::super::super::kinds::monitoring::{PrometheusRule, PrometheusRuleSpec,
 use super::super::super::kinds::string_map;
 use super::super::super::object::Document;
 use super::super::Input;
+use crate::generate::lower::artifacts::operations::for_bundle;
 use crate::language::design::Scheduler;
 use crate::language::design::{
     Backup, Component, ControlPlane, Design, Distribution, GpuVendor, HostId, Pool, PoolId, Rdma,
@@ -21,7 +22,14 @@ use crate::support::base::compact::IntoSet as _;
 
 /// The alerts for all pools, queues, storage backends and the control plane.
 pub(super) fn rules(input: &Input) -> Document {
-    let spec = PrometheusRuleSpec { groups: groups(input) };
+    let mut groups = groups(input);
+    for rule in groups.iter_mut().flat_map(|group| &mut group.rules) {
+        if let Some(runbook) = rule.annotations.get_mut("runbook") {
+            *runbook = for_bundle(&input.design().cluster, std::mem::take(runbook));
+        }
+    }
+
+    let spec = PrometheusRuleSpec { groups };
     let object = PrometheusRule { spec, ..Default::default() };
     input.monitoring_object(&input.design().cluster.name.replace('_', "-"), object)
 }

@@ -1,0 +1,184 @@
+//! The ClusterPolicy of a layer, as values of the GPU Operator's chart. They have only what differs
+//! from the chart's defaults, and no images, so that they suit several versions of the chart.
+//!
+//! Source: NVIDIA/gpu-operator 25.10 to 26.7, deployments/gpu-operator.
+
+use serde_json::{Value, json};
+
+use super::super::{mig, plugin};
+use super::{Input, Policy};
+use crate::generate::Compilation;
+use crate::generate::lower::object::Document;
+use crate::plan::addons::Release;
+use crate::plan::addons::operators::gpu_operator::tolerations_beside_gpus;
+use crate::plan::objects::merge;
+
+/// The fields that have the same path in the values, if the ClusterPolicy has them.
+const COPIED: [&str; 11] = [
+    "/cdi",
+    "/hostPaths",
+    "/validator/cuda",
+    "/validator/plugin",
+    "/validator/driver",
+    "/driver/env",
+    "/driver/kernelModuleConfig",
+    "/toolkit/env",
+    "/devicePlugin/env",
+    "/sandboxWorkloads",
+    "/ccManager/defaultMode",
+];
+
+/// The switches of operands, each with the chart's default.
+const SWITCHES: [(&str, bool); 5] = [
+    ("/driver/enabled", true),
+    ("/toolkit/enabled", true),
+    ("/devicePlugin/enabled", true),
+    ("/gdrcopy/enabled", false),
+    ("/gds/enabled", false),
+];
+
+/// The operands that have an image.
+const OPERANDS: [&str; 14] = [
+    "/validator",
+    "/driver",
+    "/driver/manager",
+    "/toolkit",
+    "/devicePlugin",
+    "/gfd",
+    "/migManager",
+    "/dcgmExporter",
+    "/gdrcopy",
+    "/gds",
+    "/vfioManager",
+    "/vfioManager/driverManager",
+    "/ccManager",
+    "/kataSandboxDevicePlugin",
+];
+
+/// The values file. The release has the user's values, which take precedence.
+pub(in crate::generate::lower) fn chart_values(c: &Compilation, release: &Release) -> Document {
+    let input = Input::new(c);
+    let policy = Policy::new(&input);
+    let mut values = Values { spec: json!(policy.spec()), chart: json!({}) };
+
+    values.add_driver(&policy);
+    values.add_operands(&policy);
+    values.add_config_maps(&policy);
+    // The mirror must have the images, so the chart may not choose others.
+    if !policy.cluster().mirrors().is_empty() {
+        values.pin_images();
+    }
+    merge::values(&mut values.chart, &release.values);
+
+    let at = &policy.first.at;
+    let document = Document::file(&values.chart, &release.source, at.head);
+    explain(document.from("/driver/version", at.set("gpu.driver")))
+}
+
+struct Values {
+    /// The ClusterPolicy that a bundle with an installer would have.
+    spec: Value,
+    chart: Value,
+}
+
+impl Values {
+    fn set(&mut self, pointer: &str, value: Value) {
+        let keys = pointer.rsplit('/').filter(|key| !key.is_empty());
+        let nested = keys.fold(value, |inner, key| json!({ key: inner }));
+        merge::values(&mut self.chart, &nested);
+    }
+
+    fn copy(&mut self, pointer: &str) {
+        if let Some(value) = self.spec.pointer(pointer).cloned() {
+            self.set(pointer, value);
+        }
+    }
+
+    fn add_driver(&mut self, policy: &Policy) {
+        if policy.host_driver {
+            return;
+        }
+
+        if policy.per_pool_drivers {
+            // The default NVIDIADriver would also select the nodes of nvidiadrivers.yaml.
+            let per_pool = json!({ "enabled": true, "deployDefaultCR": false });
+            self.set("/driver/nvidiaDriverCRD", per_pool);
+        } else {
+            self.copy("/driver/version");
+            self.copy("/driver/kernelModuleType");
+        }
+        if policy.modules.peer_memory {
+            self.copy("/driver/rdma");
+        }
+        self.copy("/driver/upgradePolicy");
+    }
+
+    fn add_operands(&mut self, policy: &Policy) {
+        for pointer in COPIED {
+            self.copy(pointer);
+        }
+        for (pointer, default) in SWITCHES {
+            if self.spec.pointer(pointer).is_some_and(|enabled| *enabled != default) {
+                self.copy(pointer);
+            }
+        }
+
+        let nodes = &policy.input.compilation.nodes;
+        let taints = policy.pools.iter().flat_map(|(id, ..)| &nodes.agent_taints[*id]);
+        if let Some(tolerations) = tolerations_beside_gpus(taints) {
+            self.set("/daemonsets/tolerations", tolerations.into());
+        }
+        // With sandboxes, the chart would switch every GPU to confidential computing.
+        if policy.passes_gpus() {
+            self.set("/ccManager/enabled", policy.is_confidential().into());
+        }
+        if policy.cluster().observability {
+            self.copy("/dcgmExporter/serviceMonitor/enabled");
+        }
+    }
+
+    fn add_config_maps(&mut self, policy: &Policy) {
+        let has_own_config = policy.pools.iter().any(|(.., gpu)| gpu.own_plugin_config());
+        if has_own_config && policy.has_plugin() {
+            self.copy("/devicePlugin/config");
+            let data = plugin::plugin_configs(policy.input);
+            self.set("/devicePlugin/config", json!({ "create": true, "data": data }));
+            self.set("/mig/strategy", "".into());
+        }
+
+        if policy.uses_mig() {
+            self.copy("/migManager/config");
+            let data = json!({ mig::FILE: mig::layouts_file(policy.input) });
+            self.set("/migManager/config", json!({ "create": true, "data": data }));
+        }
+    }
+
+    fn pin_images(&mut self) {
+        for operand in OPERANDS {
+            for field in ["repository", "image", "version"] {
+                self.copy(&format!("{operand}/{field}"));
+            }
+        }
+    }
+}
+
+fn explain(document: Document) -> Document {
+    let comments = [
+        ("/driver/version", "The images of the workloads were checked against this driver."),
+        (
+            "/driver/upgradePolicy",
+            "A driver upgrade deletes every GPU pod on the node, so start it by hand.",
+        ),
+        ("/daemonsets/tolerations", "This list replaces the chart's, so it repeats that entry."),
+        ("/mig/strategy", "A strategy here would override that of each pool."),
+        (
+            "/toolkit/env/ACCEPT_NVIDIA_VISIBLE_DEVICES_ENVVAR_WHEN_UNPRIVILEGED",
+            "A container gets only the GPUs that it requests.",
+        ),
+        (
+            "/toolkit/env/RUNTIME_CONFIG_SOURCE",
+            "containerd does not start if a drop-in has a higher version than its main file.",
+        ),
+    ];
+    comments.into_iter().fold(document, |it, (pointer, text)| it.because_if_set(pointer, text))
+}
