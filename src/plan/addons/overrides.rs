@@ -59,6 +59,21 @@ impl Release {
                 self.fields.push((pointer, *span));
             }
         }
+        self.prefer_stated_volume();
+    }
+
+    /// The Prometheus Operator ignores a claim beside an `emptyDir`, which is only our fallback.
+    fn prefer_stated_volume(&mut self) {
+        const STORAGE: &str = "/prometheus/prometheusSpec/storageSpec";
+
+        let empty_dir = format!("{STORAGE}/emptyDir");
+        let is_stated = self.fields.iter().any(|(pointer, _)| pointer.starts_with(&empty_dir));
+        if let Some(Value::Object(storage)) = self.values.pointer_mut(STORAGE)
+            && storage.get("volumeClaimTemplate").is_some_and(Value::is_object)
+            && !is_stated
+        {
+            storage.shift_remove("emptyDir");
+        }
     }
 
     /// Helm removes a null only together with a default of the chart. Templates see any other null
