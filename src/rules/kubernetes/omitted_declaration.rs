@@ -1,4 +1,5 @@
 mod placement;
+mod settings;
 mod setup;
 
 use std::collections::BTreeSet;
@@ -72,6 +73,9 @@ named_checks! {
     IGNORED_ROLE_GPUS = "ignored-role-gpus", "a role's `gpus` has no effect beside `gpu { mig }`";
     UNCLAIMED_GPUS = "unclaimed-gpus", "a manifest asks a device plugin for the GPUs of a DRA pool";
     IGNORED_RESTARTS = "ignored-restarts", "`restarts` has no effect on a server";
+    IGNORED_STARTUP = "ignored-startup", "`startup` has no effect on a job";
+    IGNORED_POOL_SETTING = "ignored-pool-setting", "a pool's field has no effect without another";
+    IGNORED_KEEP = "ignored-keep", "`keep` names what the bundle never changes";
 }
 
 fn check(cx: &Context, report: &mut Report) {
@@ -102,6 +106,7 @@ fn check(cx: &Context, report: &mut Report) {
             "remove the field",
         ));
     }
+    settings::check(cx, report);
     setup::check(cx, report);
     placement::check(cx, report);
     check_classes(cx, report);
@@ -115,6 +120,7 @@ fn check(cx: &Context, report: &mut Report) {
         report.extend(check_mpi_variables(workload));
         report.extend(check_rdma(workload, pool));
         report.extend(check_restarts(workload));
+        report.extend(check_startup(workload));
         report.extend(check_role_gpus(workload));
     }
 }
@@ -391,6 +397,17 @@ fn check_restarts(workload: &Workload) -> Option<Diagnostic> {
     let message =
         format!("`restarts` has no effect, because workload `{}` always restarts", workload.name);
     omitted(IGNORED_RESTARTS, at, message, "remove the field")
+}
+
+fn check_startup(workload: &Workload) -> Option<Diagnostic> {
+    let at = workload.at.set("startup")?;
+    if !matches!(workload.word(), WorkloadWord::Batch | WorkloadWord::Training) {
+        return None;
+    }
+
+    let message =
+        format!("`startup` has no effect, because workload `{}` has no probes", workload.name);
+    omitted(IGNORED_STARTUP, at, message, "remove the field")
 }
 
 /// Each directory of the bundle gets a generated `kustomization.yaml`.

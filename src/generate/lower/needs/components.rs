@@ -174,6 +174,11 @@ fn of_installer(cluster: &Cluster) -> Vec<String> {
             needs.push(format!("The hosts must use {} for {protocol}", list_of(&quoted, "and")));
         }
     }
+    if !cluster.mirrors().is_empty() {
+        let need = "The container runtime must pull the images of charts from the mirrors in \
+            `images.csv`";
+        needs.push(need.into());
+    }
     if cluster.proxy.is_some() {
         needs.push("The container runtime must pull images through the design's `proxy`".into());
     }
@@ -233,6 +238,7 @@ fn storage_plugins(c: &Compilation, component: Existing) -> Option<String> {
 fn of_hosts(c: &Compilation, id: PoolId) -> Vec<String> {
     let pool = &c.design.pools[id];
     let mut needs = Vec::new();
+    needs.extend(pool.os.map(|os| format!("each host must run `{}`", os.as_str())));
     if site::has_settings(c, id) {
         needs.push(match c.design.cluster.distribution.has(Capability::OperatorCatalog) {
             true => {
