@@ -17,7 +17,7 @@ pub static RELEASED: &Fact = &Fact::new(
     &[],
     "",
     Impact::None,
-    "it becomes `existing`, so it stays in the cluster and loses only the mark of this design",
+    "the bundle releases it, so it stays in the cluster and loses only the mark of this design",
     "docs/reference/bundle.md",
 );
 

@@ -238,6 +238,11 @@ impl<'a> Rollout<'a> {
             self.in_batches(task, &drained, |hosts| {
                 vec![self.configure(hosts, &in_parallel(hosts))]
             });
+        } else if self.after.is_layer {
+            // One instruction covers all batches, because a layer has no commands for them.
+            let files = set_of(delivery.changes.iter().map(|change| change.file.clone()));
+            task.ask_for("give these files to your installer, as README.md describes:", files);
+            self.in_batches(task, &drained, |_| Vec::new());
         } else {
             if !running.is_empty() {
                 task.actions.push(self.copy(&running, &delivery.changes));
@@ -285,8 +290,7 @@ impl<'a> Rollout<'a> {
             None => has_server,
         });
 
-        let page = if self.after.is_layer { "README.md" } else { "hosts/README.md" };
-        let text = format!("apply these files to {}, as {page} describes:", limit(hosts));
+        let text = format!("apply these files to {}, as hosts/README.md describes:", limit(hosts));
         Action::Do(text, Vec::from_iter(files))
     }
 }

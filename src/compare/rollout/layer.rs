@@ -1,5 +1,5 @@
-//! The rollout of a layer, which has no scripts. It keeps the order of the tasks, and says what each
-//! applies, drains and deletes.
+//! The rollout of a layer, which has no scripts. It keeps the order of the tasks, and says what
+//! each applies, drains and deletes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,8 @@ use super::play::Event;
 use super::stages::Stage;
 use super::{Action, Purpose, Rollout, Task, subject};
 use crate::compare::differences::machines::MIG_LABEL;
-use crate::compare::{Change, Impact};
+use crate::compare::impact::gpu_values;
+use crate::compare::{Change, ChangeKind, Impact};
 use crate::support::base::bundle_path::Area;
 use crate::support::base::folder::Folder;
 
@@ -21,16 +22,21 @@ impl Rollout<'_> {
 
         let mut listed = Vec::new();
         for mut task in tasks {
-            let own = task.changes.iter().filter_map(|name| pending.remove(name));
-            let changes = Vec::from_iter(own.flatten());
+            let first_named = task.changes.iter().filter_map(|name| pending.remove(name));
+            let changes = Vec::from_iter(first_named.flatten());
 
             let manual = std::mem::take(&mut task.actions).into_iter().filter_map(for_person);
-            let manual = Vec::from_iter(manual);
+            let mut manual = Vec::from_iter(manual);
             task.checks.clear();
 
+            // A Node exists before it gets its labels.
+            if task.events.iter().any(|event| matches!(event, Event::Join(_))) {
+                task.actions.append(&mut manual);
+            }
             add_changes(&mut task, &changes);
             self.add_drains(&mut task);
             task.actions.extend(manual);
+            self.add_adoption(&mut task, &changes);
             if task.has_work() {
                 listed.push(task);
             }
@@ -38,15 +44,29 @@ impl Rollout<'_> {
         listed
     }
 
+    /// The earlier bundle has applied the objects that the chart of a layer creates.
+    fn add_adoption(&self, task: &mut Task, changes: &[(Stage, &Change)]) {
+        let has_gpu_values = changes.iter().any(|(_, change)| change.file == gpu_values::FILE);
+        if has_gpu_values && self.after.becomes_layer(self.before) {
+            task.note(
+                "Add `--take-ownership` for the GPU Operator, whose chart now creates the \
+                ClusterPolicy and its ConfigMaps. If you keep the release \
+                `node-feature-discovery`, first list `node_feature_discovery` in `existing`.",
+            );
+        }
+    }
+
     fn add_drains(&self, task: &mut Task) {
         let mut batches = Vec::new();
+        let mut leaving = Vec::new();
         for event in &task.events {
             match event {
                 Event::Drain(hosts) => batches.push(hosts.join(" ")),
-                Event::Leave(host) => batches.push(host.clone()),
+                Event::Leave(host) => leaving.push(host.clone()),
                 Event::Join(_) | Event::Apply | Event::Remove => {}
             }
         }
+        task.ask_for("one at a time, drain these hosts, and delete their Nodes:", leaving);
 
         let work = match task.purpose {
             Purpose::Partitions => format!(
@@ -56,9 +76,7 @@ impl Rollout<'_> {
             Purpose::Driver if self.comparison.installs_driver => {
                 "delete their driver pods, and uncordon them after the new pods are ready".into()
             }
-            _ if task.impact == Impact::Reboot => {
-                "change and reboot them, and uncordon them".into()
-            }
+            _ if task.impact == Impact::Reboot => "change, reboot and uncordon them".into(),
             _ => "change them, and uncordon those that stay in service".into(),
         };
         task.ask_for(&format!("one line at a time, drain these hosts, {work}:"), batches);
@@ -91,6 +109,8 @@ fn add_changes(task: &mut Task, changes: &[(Stage, &Change)]) {
             Stage::Operators if !path.is_under(Area::Install) || release.is_some() => {
                 charts.insert(name);
             }
+            // It only lists the directories.
+            _ if change.file == "kubernetes/kustomization.yaml" => {}
             // The drain of each node comes before its new layout.
             Stage::Objects if path.is_in(Folder::Nodes) && task.purpose == Purpose::Partitions => {}
             Stage::Objects | Stage::Workloads | Stage::Operators | Stage::Platform => {
@@ -122,7 +142,7 @@ fn add_changes(task: &mut Task, changes: &[(Stage, &Change)]) {
 }
 
 fn is_new(change: &Change) -> bool {
-    matches!(change.what, crate::compare::ChangeKind::Added { .. })
+    matches!(change.what, ChangeKind::Added { .. })
 }
 
 /// The directory or the script that applies a change.

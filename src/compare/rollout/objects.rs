@@ -57,6 +57,7 @@ fn is_sudden(change: &Change) -> bool {
     matches!(change.impact, Impact::Drain | Impact::Reboot)
         && !change.is(kinds::NODE)
         && change.file != crate::compare::differences::machines::MIG_LAYOUTS
+        && change.file != crate::compare::impact::gpu_values::FILE
         && !restarts_driver(change)
 }
 

@@ -199,7 +199,7 @@ impl Rollout<'_> {
         let changes = self.changes(&[Stage::Release]);
         let when = if self.has_gitops() { ", before you merge" } else { "" };
 
-        let mut task = Task::new(format!("Release what becomes `existing`{when}"), &changes);
+        let mut task = Task::new(format!("Release what stays in the cluster{when}"), &changes);
         task.impact = Impact::None;
         task.back = "revert the design, and run install/install.sh with `--adopt` for each object";
         task.actions.extend(self.release_command());
