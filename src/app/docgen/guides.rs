@@ -30,6 +30,7 @@ pub(crate) const GUIDES: &[Guide] = guides![
     "build",
     "editor",
     "review",
+    "layer",
     "existing",
     "cloud",
     "small",

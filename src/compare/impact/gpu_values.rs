@@ -4,7 +4,7 @@ use super::Impact::{Drain, RollingRestart};
 use super::operators::{DRIVER, MIG};
 use super::{Fact, Field};
 
-pub(crate) const FILE: &str = "install/gpu-operator/values.yaml";
+pub(crate) const FILE: &str = crate::plan::addons::operators::gpu_operator::VALUES;
 
 const fn of_driver(field: &'static str) -> Fact {
     Fact::new(&[FILE], field, Drain, "the driver can change only while the GPUs are idle", DRIVER)

@@ -53,6 +53,7 @@ fn is_missed(extra: Extra, old: &World, new: &World) -> bool {
         Extra::Monitoring => {
             loses_prometheus(old, new)
                 || loses_files("kubernetes/observability/")
+                // An autoscaler keeps the directory, but not the alerts.
                 || loses_files("kubernetes/observability/rules.yaml")
         }
         Extra::Priorities => {

@@ -21,7 +21,7 @@ pub(super) fn of_hosts(c: &Compilation, artifacts: &Artifacts) -> Vec<HostEffect
             }
 
             if effect == effects::NETWORK && netplan::keeps_all_ports(c, pool)
-                || effect == effects::METRICS_PORTS && !c.design.exposes_etcd_metrics()
+                || effect == effects::METRICS_PORTS && !c.design.monitors_platform()
             {
                 continue;
             }

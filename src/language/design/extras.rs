@@ -184,8 +184,8 @@ impl Design {
         self.adds(addition) || self.adds(Addition::UserAccess)
     }
 
-    /// Whether etcd serves its metrics to other hosts. An autoscaler must not restart it for that.
-    pub(crate) fn exposes_etcd_metrics(&self) -> bool {
+    /// Whether etcd and the CNI serve their metrics. An autoscaler must not restart them for that.
+    pub(crate) fn monitors_platform(&self) -> bool {
         self.cluster.observability && self.adds(Addition::Alerts)
     }
 

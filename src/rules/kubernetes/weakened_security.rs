@@ -103,8 +103,11 @@ fn unapplied_settings(cx: &Context) -> Vec<Diagnostic> {
                 continue;
             }
 
-            let message =
-                format!("`{field}` has no effect, because `existing` lists `{component}`");
+            let reason = match cluster.is_layer && component == Existing::Kubernetes {
+                true => "the design has no `control_plane`".to_owned(),
+                false => format!("`existing` lists `{component}`"),
+            };
+            let message = format!("`{field}` has no effect, because {reason}");
             found.push(
                 RULE.diagnostic(message)
                     .at(at, "set here")

@@ -58,7 +58,11 @@ impl Artifacts {
         let directories = READERS.iter().filter(|(program, _)| *program == reader);
         for directory in directories.flat_map(|(_, directories)| *directories) {
             let inside = self.files.keys().filter(|path| path.starts_with(directory));
-            found.extend(inside.filter(|path| !path.ends_with(".md")).map(String::as_str));
+            // A script names the other scripts that it calls.
+            let is_read = |path: &&String| {
+                !path.ends_with(".md") && !(reader.ends_with("apply.sh") && path.ends_with(".sh"))
+            };
+            found.extend(inside.filter(is_read).map(String::as_str));
         }
         found
     }

@@ -7,7 +7,8 @@ use crate::language::design::Cluster;
 const WITHOUT_SCRIPT: [(&str, &str); 6] = [
     ("`sh install/operate.sh drain ", "`kubectl drain --ignore-daemonsets --delete-emptydir-data "),
     (
-        "`sh install/operate.sh fence NODE`. After the repair, run `sh install/operate.sh uncordon NODE`",
+        "`sh install/operate.sh fence NODE`. After the repair, run \
+        `sh install/operate.sh uncordon NODE`",
         "`kubectl taint node NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`. After \
         the repair, remove that taint",
     ),

@@ -96,7 +96,8 @@ impl Assumptions<'_> {
     fn of_toolkit(&mut self, artifacts: &Artifacts) {
         let design = &self.c.design;
         let has_policy = artifacts.has_path("kubernetes/gpu/clusterpolicy.yaml")
-            || design.cluster.is_layer && artifacts.has_path("install/gpu-operator/values.yaml");
+            || design.cluster.is_layer
+                && artifacts.has_path(crate::plan::addons::operators::gpu_operator::VALUES);
         if design.toolkit_reads_file() && has_policy {
             // The playbook writes a complete file, but keeps one that already works.
             let article = if design.installs_cluster() { "An existing" } else { "The nodes'" };

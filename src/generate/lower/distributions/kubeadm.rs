@@ -206,7 +206,7 @@ fn local_etcd(files: &Files) -> Etcd {
 
     // All hosts share this configuration, and the kubelet expands the variable. kubeadm derives the
     // probes from the first URL. Source: kubeadm, `GetEtcdProbeEndpoint`.
-    if design.exposes_etcd_metrics() {
+    if design.monitors_platform() {
         let is_ipv6 =
             design.node_network().is_some_and(|id| design.networks[id].cidr.addr().is_ipv6());
         let urls = match is_ipv6 {
@@ -262,19 +262,19 @@ fn endpoint_comment(files: &Files) -> &'static str {
 
 fn with_etcd_comments(files: &Files, document: Document) -> Document {
     let quota = format_bytes(files.etcd_quota());
-    document
-        .because(
-            "/etcd/local/extraArgs/quota-backend-bytes",
-            format!(
-                "{quota}, from `etcd.quota`. The cluster becomes read-only when etcd reaches \
-                the quota."
-            ),
-        )
-        .because_if_set(
-            "/etcd/local/extraArgs/listen-metrics-urls",
-            "Serve metrics without a client certificate. The client port still requires a \
-            certificate.",
-        )
+    let document = document.because(
+        "/etcd/local/extraArgs/quota-backend-bytes",
+        format!(
+            "{quota}, from `etcd.quota`. The cluster becomes read-only when etcd reaches the quota."
+        ),
+    );
+    if !files.c.design.monitors_platform() {
+        return document;
+    }
+    document.because(
+        "/etcd/local/extraArgs/listen-metrics-urls",
+        "Serve metrics without a client certificate. The client port still requires a certificate.",
+    )
 }
 
 /// API server flags for audit logging.

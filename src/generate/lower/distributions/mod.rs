@@ -87,7 +87,7 @@ fn set(object: &mut Value, field: &str, value: Option<Value>) {
     }
 }
 
-/// Writes the settings of hosts that somebody else installs, in the form that their installer takes.
+/// Writes the settings of hosts that somebody else installs, in the form of their installer.
 pub(super) fn lower_host_settings(c: &Compilation, artifacts: &mut Artifacts) {
     if c.design.cluster.distribution.has(crate::language::design::Capability::OperatorCatalog) {
         openshift::lower_for_site(c, artifacts);

@@ -377,7 +377,7 @@ fn external_etcd(files: &Files) -> Value {
 fn embedded_etcd(files: &Files) -> Value {
     let quota = format!("quota-backend-bytes={}", files.etcd_quota());
     json!({
-        "etcd-arg": [quota], "etcd-expose-metrics": files.c.design.exposes_etcd_metrics(),
+        "etcd-arg": [quota], "etcd-expose-metrics": files.c.design.monitors_platform(),
         "etcd-snapshot-schedule-cron": "0 */6 * * *", "etcd-snapshot-retention": 28,
         "etcd-snapshot-compress": true
     })

@@ -500,7 +500,7 @@ fn machine(c: &Compilation, host: HostId) -> Vec<Document> {
 /// Prometheus knows an etcd member only by the address of its node.
 fn etcd_metrics(c: &Compilation, host: HostId) -> Option<String> {
     let plane = c.design.control_plane.as_ref()?;
-    let is_scraped = c.design.exposes_etcd_metrics() && plane.hosts.contains(&host);
+    let is_scraped = c.design.monitors_platform() && plane.hosts.contains(&host);
     let address = c.topology.node_address(&c.design, host)?;
     is_scraped.then(|| format!("http://{}", std::net::SocketAddr::new(address, 2381)))
 }

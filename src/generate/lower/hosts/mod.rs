@@ -506,11 +506,21 @@ fn modprobe(c: &Compilation, pool: &Pool) -> String {
     if c.design.cluster.host_gpu_driver && !options.is_empty() {
         let _ = writeln!(out, "options nvidia {}", options.join(" "));
     }
-    out.push_str(pool.rdma.as_ref().map_or("", |rdma| netns_mode(rdma.mode)));
+    if !operator_sets_netns_mode(c, pool) {
+        out.push_str(pool.rdma.as_ref().map_or("", |rdma| netns_mode(rdma.mode)));
+    }
     if out.lines().count() == 1 {
         out.push_str("# nothing to set in this pool\n");
     }
     out
+}
+
+/// On the hosts of others, the SR-IOV operator of the bundle sets the mode with a kernel argument.
+fn operator_sets_netns_mode(c: &Compilation, pool: &Pool) -> bool {
+    let cluster = &c.design.cluster;
+    cluster.supplier(Component::Kubernetes).is_owner()
+        && cluster.supplier(Component::NetworkOperator).is_bundle()
+        && pool.rdma.as_ref().is_some_and(|rdma| rdma.mode.functions().is_some())
 }
 
 /// The module option that controls which network namespaces can see RDMA devices.

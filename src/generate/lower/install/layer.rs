@@ -1,5 +1,5 @@
-//! The commands with which a person applies a layer. They follow the order of `install.sh`, and need
-//! only kubectl and Helm.
+//! The commands with which a person applies a layer. They follow the order of `install.sh`, and
+//! need only kubectl and Helm.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,8 @@ use crate::generate::lower::artifacts::waits::Awaited;
 use crate::generate::lower::kubernetes::{namespaces, nodes};
 use crate::generate::lower::object::Document;
 use crate::k8s::manifests::tree::Tree as _;
-use crate::language::design::WorkloadId;
+use crate::language::design::devices::Gpus;
+use crate::language::design::{GpuVendor, WorkloadId};
 use crate::plan::addons::Release;
 use crate::plan::addons::operators::gpu_operator;
 use crate::support::base::escape::shell_word;
@@ -87,6 +88,10 @@ impl Commands<'_> {
             self.run(format!("kubectl {wait}"));
         }
         self.apply(&format!("kubernetes/{folder}"));
+
+        if folder == Folder::Gpu && self.artifacts.has_path(gpu_operator::VALUES) {
+            self.wait_for_runtime();
+        }
     }
 
     fn subscribe(&mut self) {
@@ -119,15 +124,37 @@ impl Commands<'_> {
         }
 
         // Unlike an upgrade, this never replaces the values of a release that the site has.
-        let wait = if release.is_guest { "" } else { " --wait --timeout 20m" };
-        self.run(format!(
+        let mut command = format!(
             "helm install {name} {source} --namespace {namespace} \\\n  \
-            --values install/{name}/values.yaml{wait}"
-        ));
+            --values install/{name}/values.yaml"
+        );
+        let is_gpu_operator = name == gpu_operator::OPERATOR.chart.name;
+        if is_gpu_operator && self.has_both_mig_strategies() {
+            // The chart then renders a null, which only a server-side apply refuses.
+            command += " --server-side=false";
+        }
 
+        // The driver cannot start before its ConfigMap or its NVIDIADriver exists.
+        let needs_objects = is_gpu_operator && self.order.has(Folder::Gpu);
+        if !release.is_guest && !needs_objects {
+            command += " --wait --timeout 20m";
+        }
+        self.run(command);
+
+        if is_gpu_operator && !needs_objects {
+            self.wait_for_runtime();
+        }
+    }
+
+    fn has_both_mig_strategies(&self) -> bool {
         let design = &self.c.design;
-        let restarts_runtime = design.cluster.distribution.containerd_socket().is_some();
-        if name == gpu_operator::OPERATOR.chart.name && restarts_runtime {
+        let uses_mig = Gpus::of_vendor(design, GpuVendor::Nvidia).any(|gpus| gpus.mig().is_some());
+        uses_mig && gpu_operator::common_mig_strategy(design).is_none()
+    }
+
+    /// The toolkit restarts k3s and RKE2, and with them the API server.
+    fn wait_for_runtime(&mut self) {
+        if self.c.design.cluster.distribution.containerd_socket().is_some() {
             self.run(order::RESTART);
         }
     }

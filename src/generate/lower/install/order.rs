@@ -172,7 +172,8 @@ pub(super) const SUBSCRIBED: &str = "kubectl wait --for=jsonpath='{.status.state
     subscriptions.operators.coreos.com --all --all-namespaces --timeout=20m";
 
 /// Waits for the NVIDIA Container Toolkit. It retries, because the restart interrupts kubectl.
-pub(super) const RESTART: &str = "(for _ in 1 2 3 4; do if kubectl wait clusterpolicies.nvidia.com --all \
+pub(super) const RESTART: &str = "(for _ in 1 2 3 4; do \
+    if kubectl wait clusterpolicies.nvidia.com --all \
     --for=jsonpath='{.status.state}'=ready --timeout=10m; then exit; fi; sleep 30; done; false)";
 
 fn waits(c: &Compilation, artifacts: &Artifacts, folder: Folder) -> Waits {

@@ -19,7 +19,9 @@ use crate::support::base::Sources;
 /// Generates `network/`.
 pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
     artifacts.stream("network/flows.csv", flows::table);
-    if c.design.fabrics.is_empty() && c.design.cluster.supplier(Component::Kubernetes).is_owner() {
+    let cluster = &c.design.cluster;
+    let is_deployed = cluster.supplier(Component::Kubernetes).is_owner() && !cluster.is_layer;
+    if c.design.fabrics.is_empty() && is_deployed {
         return;
     }
     lower_tables(artifacts);

@@ -63,8 +63,9 @@ fn charts(bundle: &Bundle) -> String {
         return text;
     }
     format!(
-        "\nYou install these charts. If the cluster already has one, skip its commands, and add our \
-        values to its own. To leave its configuration alone, list it in `existing`.\n{text}{notes}{}",
+        "\nYou install these charts. If the cluster already has one, skip its commands, and add \
+        our values to its own. To leave its configuration alone, list it in `existing`.\n\
+        {text}{notes}{}",
         operators::notes(c)
     )
 }
@@ -119,8 +120,8 @@ fn steps(bundle: &Bundle) -> String {
     }
     out.extend(super::steps::reboots(c).map(|text| format!(" In `kubernetes/network`, {text}.")));
     format!(
-        "{out}\n\n```sh\n{}\n```\n\nAfter an edit, `aic rollout` lists the steps. Nothing deletes the \
-        objects that leave the design.\n",
+        "{out}\n\n```sh\n{}\n```\n\nAfter an edit, `aic rollout` lists the steps. Nothing deletes \
+        the objects that leave the design.\n",
         lines.join("\n")
     )
 }

@@ -112,7 +112,7 @@ pub fn values(c: &Context) -> Value {
     let open = d.pools.with_ids().filter(|(id, _)| is_open(*id)).map(|(_, pool)| pool.hosts.len());
     value["operator"] = json!({ "replicas": if open.sum::<usize>() > 1 { 2 } else { 1 } });
 
-    set_observability(d.cluster.observability, &mut value);
+    set_observability(d.monitors_platform(), &mut value);
     d.gateways.iter().for_each(|gateway| configure_gateway(c, gateway, &mut value));
     value
 }

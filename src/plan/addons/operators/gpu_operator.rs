@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Catalogued, Existing, Operator, Wave, control_plane_toleration, for_gpu};
+use crate::language::design::devices::Gpus;
 use crate::language::design::{Component, Design, GpuVendor};
 use crate::plan::addons::Context;
 use crate::plan::nodes::NodeTaint;
@@ -40,10 +41,20 @@ pub const OPERATOR: Operator = Operator {
     ..Operator::changing(super::on_hosts::nvidia_gpus)
 };
 
-/// Whether the chart creates the ClusterPolicy from its values. The site of a layer can have a chart
-/// before 26.7, which always creates one. OpenShift's operator has no chart.
+pub(crate) const VALUES: &str = "install/gpu-operator/values.yaml";
+
+/// Whether the chart creates the ClusterPolicy from its values. The site of a layer can have a
+/// chart before 26.7, which always creates one. OpenShift's operator has no chart.
 pub(crate) fn makes_policy(design: &Design) -> bool {
     design.cluster.is_layer && OPERATOR.catalogued(design.cluster.distribution).is_none()
+}
+
+/// The strategy that all pools with MIG share, if there is one.
+pub(crate) fn common_mig_strategy(design: &Design) -> Option<&'static str> {
+    let with_mig = Gpus::of_vendor(design, GpuVendor::Nvidia).filter(|gpus| gpus.mig().is_some());
+    let mut strategies = with_mig.map(Gpus::mig_strategy);
+    let first = strategies.next()?;
+    strategies.all(|strategy| strategy == first).then_some(first)
 }
 
 /// Whether the chart's own Node Feature Discovery replaces a separate release.
@@ -82,14 +93,15 @@ fn values_with_policy(c: &Context) -> Value {
 pub(crate) fn tolerations_beside_gpus<'a>(
     taints: impl Iterator<Item = &'a NodeTaint>,
 ) -> Option<Vec<Value>> {
-    let own = json!({ "key": "nvidia.com/gpu", "operator": "Exists", "effect": "NoSchedule" });
+    let gpu_taint =
+        json!({ "key": "nvidia.com/gpu", "operator": "Exists", "effect": "NoSchedule" });
     let mut all = Vec::from_iter(agent_tolerations(taints).iter().map(|it| json!(it)));
-    all.retain(|toleration| *toleration != own);
+    all.retain(|toleration| *toleration != gpu_taint);
     if all.is_empty() {
         return None;
     }
 
-    all.insert(0, own);
+    all.insert(0, gpu_taint);
     Some(all)
 }
 

@@ -58,7 +58,7 @@ fn values(c: &Context) -> Value {
     let component = scraped(&servers, json!({ "endpoints": servers }));
     // etcd may run on separate hosts.
     let members = control_plane.map_or(&[][..], |cp| &cp.etcd_hosts);
-    let members = if c.design.exposes_etcd_metrics() { members } else { &[] };
+    let members = if c.design.monitors_platform() { members } else { &[] };
     let members = c.topology.node_addresses(c.design, members);
     let etcd = json!({
         "enabled": true, "endpoints": members, "service": { "port": 2381, "targetPort": 2381 }

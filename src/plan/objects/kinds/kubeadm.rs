@@ -99,6 +99,8 @@ parts! {
         reserved_memory: Option<Vec<ReservedMemory>>,
         kube_reserved: Option<StringMap>,
         system_reserved: Option<StringMap>,
+        kube_reserved_cgroup: Option<&'static str>,
+        system_reserved_cgroup: Option<&'static str>,
         enforce_node_allocatable: Option<Vec<&'static str>>,
         eviction_hard: Option<StringMap>,
         merge_default_eviction_settings: Option<bool>,

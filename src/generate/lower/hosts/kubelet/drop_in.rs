@@ -19,6 +19,9 @@ impl Kubelet<'_> {
         let sets_eviction = pins_memory || self.states("memory.eviction");
         let kube_reserved = pins_memory.then(|| string_map([("memory", "0")]));
 
+        // The kubelet refuses `reservedSystemCPUs` beside these cgroups, which Kubespray can set.
+        let no_cgroup = managers.reserved_system_cpus.is_some().then_some("");
+
         // A stated `none` must replace the policy of the installer.
         let or_none = |field| self.states(field).then_some("none");
         let states_memory_policy = self.states("memory.manager");
@@ -32,6 +35,8 @@ impl Kubelet<'_> {
                 .filter(|it| *it != "None" || states_memory_policy),
             topology_manager_policy: managers.topology_manager_policy.clone().or(topology_policy),
             kube_reserved,
+            kube_reserved_cgroup: no_cgroup,
+            system_reserved_cgroup: no_cgroup,
             system_reserved: self.stated_reservations(),
             eviction_hard: sets_eviction.then_some(eviction),
             feature_gates: Some(self.gates()).filter(|gates| !gates.is_empty()),

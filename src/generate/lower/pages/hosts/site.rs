@@ -4,7 +4,7 @@ use super::super::Bundle;
 use super::super::table::Table;
 use crate::generate::lower::hosts::Target;
 use crate::generate::lower::hosts::site::{self, KERNEL_ARGUMENTS};
-use crate::language::design::Component;
+use crate::language::design::{Component, Os};
 use crate::support::base::bundle_path::KUBELET_DROP_IN;
 use crate::support::base::escape::code;
 
@@ -37,9 +37,14 @@ pub(in super::super) fn settings(bundle: &Bundle) -> String {
     if text.is_empty() {
         return text;
     }
+    let talos = match c.design.cluster.os {
+        Os::Talos => " Talos takes no files, so put their contents in its machine configuration.",
+        _ => "",
+    };
     format!(
-        "\nGive these settings to the tool that installs your hosts, and then drain and reboot each \
-        host. `aic explain layer` has the steps for kubeadm, Kubespray, RKE2, k3s and Talos.\n{text}"
+        "\nGive these settings to the tool that installs your hosts, and then drain and reboot \
+        each host. `aic explain layer` has the steps for kubeadm, Kubespray, RKE2, k3s and \
+        Talos.{talos}\n{text}"
     )
 }
 

@@ -10,7 +10,7 @@ use super::{Input, Policy};
 use crate::generate::Compilation;
 use crate::generate::lower::object::Document;
 use crate::plan::addons::Release;
-use crate::plan::addons::operators::gpu_operator::tolerations_beside_gpus;
+use crate::plan::addons::operators::gpu_operator::{self, tolerations_beside_gpus};
 use crate::plan::objects::merge;
 
 /// The fields that have the same path in the values, if the ClusterPolicy has them.
@@ -29,10 +29,11 @@ const COPIED: [&str; 11] = [
 ];
 
 /// The switches of operands, each with the chart's default.
-const SWITCHES: [(&str, bool); 5] = [
+const SWITCHES: [(&str, bool); 6] = [
     ("/driver/enabled", true),
     ("/toolkit/enabled", true),
     ("/devicePlugin/enabled", true),
+    ("/migManager/enabled", true),
     ("/gdrcopy/enabled", false),
     ("/gds/enabled", false),
 ];
@@ -143,10 +144,11 @@ impl Values {
             self.copy("/devicePlugin/config");
             let data = plugin::plugin_configs(policy.input);
             self.set("/devicePlugin/config", json!({ "create": true, "data": data }));
-            self.set("/mig/strategy", "".into());
         }
 
         if policy.uses_mig() {
+            let strategy = gpu_operator::common_mig_strategy(policy.input.design());
+            self.set("/mig/strategy", strategy.unwrap_or_default().into());
             self.copy("/migManager/config");
             let data = json!({ mig::FILE: mig::layouts_file(policy.input) });
             self.set("/migManager/config", json!({ "create": true, "data": data }));
@@ -159,6 +161,11 @@ impl Values {
                 self.copy(&format!("{operand}/{field}"));
             }
         }
+
+        // The operator has the same image as its validator.
+        for field in ["repository", "image", "version"] {
+            self.set(&format!("/operator/{field}"), self.spec["validator"][field].clone());
+        }
     }
 }
 
@@ -170,7 +177,11 @@ fn explain(document: Document) -> Document {
             "A driver upgrade deletes every GPU pod on the node, so start it by hand.",
         ),
         ("/daemonsets/tolerations", "This list replaces the chart's, so it repeats that entry."),
-        ("/mig/strategy", "A strategy here would override that of each pool."),
+        (
+            "/mig/strategy",
+            "This overrides the strategy of each pool. If they differ, it is empty, and Helm 4 \
+            needs `--server-side=false`.",
+        ),
         (
             "/toolkit/env/ACCEPT_NVIDIA_VISIBLE_DEVICES_ENVVAR_WHEN_UNPRIVILEGED",
             "A container gets only the GPUs that it requests.",
