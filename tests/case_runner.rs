@@ -72,6 +72,10 @@ fn compile(case: &Case, files: &Files) -> Compilation {
             levels.set(aic::internal::rules::levels::Level::Allow, rule).unwrap();
         }
     }
+    // The shared hall has GPUs that only some cases put in a pool.
+    if !case.codes.contains("AIC0721") {
+        levels.set(aic::internal::rules::levels::Level::Allow, "unpooled-gpus").unwrap();
+    }
     // The cases of existing clusters are about what the default extras generate.
     levels.set(aic::internal::rules::levels::Level::Allow, "unrequested-additions").unwrap();
     aic::check(files, "cluster.aic", Options::default(), &levels).compilation

@@ -205,6 +205,7 @@ fn mirrors_alerts_and_host_settings_reach_the_bundle() {
 fn tenants_are_isolated_from_operators_and_gpus() {
     let project =
         lab("workload cpu : batch { image = \"example.com/cuda:1\", cpu = 1, memory = 1GiB }");
+    set_cluster(&project, "distribution = k3s, observability {}");
     project.run("build", 0);
     for (path, text) in [
         ("kubernetes/policy/everyone.yaml", "10.42.0.0/16"),
@@ -241,6 +242,7 @@ fn argo_cd_ignores_only_named_secrets() {
     let files = crate::common::example("addons");
     let design = regex::Regex::new(r"gitops\s*= \w+").unwrap();
     let design = design.replace(&files["cluster.aic"], "gitops = argocd");
+    let design = format!("{design}\n{}", crate::common::METRICS);
     let files = crate::common::with_file(&files, "cluster.aic", design);
     let bundle = crate::common::build_bundle(&crate::common::checked(&files));
     let text = &bundle["install/argocd/applications.yaml"];

@@ -167,8 +167,10 @@ fn a_new_authority_reissues_the_certificate() {
 
 #[test]
 fn a_pool_can_have_the_name_of_a_rule_group() {
-    let design =
-        with_edits(&design("", &[]), &[("pool gpus {", "queue q { gpus = 4 }\npool queues {")]);
+    let design = with_edits(
+        &design("", &[]),
+        &[("pool gpus {", &format!("{METRICS}\nqueue q {{ gpus = 4 }}\npool queues {{"))],
+    );
     let rules = of_kind(&built(&design), "observability/rules", "PrometheusRule");
 
     let names =

@@ -14,6 +14,10 @@ pub fn digest(text: &str) -> String {
     let is_ignored = |line: &str| line.starts_with('#') || line.starts_with("aic.local/design: ");
     let lines = text.lines().filter(|line| !is_ignored(line.trim_start()));
     let text = String::from_iter(lines.flat_map(|line| [line, "\n"]));
+
+    // Only Prometheus reads the ServiceMonitor of the GPU Operator.
+    let monitor = "serviceMonitor:\n      enabled:";
+    let text = text.replace(&format!("{monitor} false"), &format!("{monitor} true"));
     Sha256::digest(text).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 

@@ -172,7 +172,10 @@ fn gpu_memory_selects_the_larger_gpus() {
 
 #[test]
 fn existing_clusters_get_their_requirements_and_no_labels() {
-    assert!(built(&design("memlock"))["install/README.md"].contains("LimitMEMLOCK=infinity"));
+    assert!(
+        built(&design("memlock"))["hosts/gpus/containerd-limits.conf"]
+            .contains("LimitMEMLOCK=infinity")
+    );
 
     let bundle = built(&design("selectors"));
     assert!(!below(&bundle, "kubernetes/").contains("node-restriction"));

@@ -193,7 +193,7 @@ fn a_release_with_crds_is_never_pruned_and_keeps_its_source() {
 fn argo_cd_gets_the_defaults_of_lists_and_static_targets() {
     let exposed = edited(WEB, "8080", "8080, expose = office, auth = none");
     let gateway = "gateway office { addresses = 192.168.1.200, from = 192.168.1.0/24 }";
-    let bundle = built(&design("argocd", &[&exposed, gateway]));
+    let bundle = built(&design("argocd", &[&exposed, gateway, METRICS]));
 
     let route = &documents(&bundle, "kubernetes/workloads/web/routes.yaml")[0]["spec"];
     assert_eq!(route["parentRefs"][0]["kind"], "Gateway");

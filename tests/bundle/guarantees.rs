@@ -117,7 +117,8 @@ fn members_get_a_security_level() {
 fn a_tenant_writes_only_to_its_namespaces() {
     let chat =
         r#"workload chat : inference { model = "Qwen/Qwen2.5-7B-Instruct", context = 8192 }"#;
-    let bundle = build_bundle(&checked_fully(&site(TENANT, chat)));
+    let monitored = format!("{TENANT}, observability {{}}");
+    let bundle = build_bundle(&checked_fully(&site(&monitored, chat)));
     let mut kinds = Vec::new();
     for path in bundle.keys().filter(|path| {
         path.starts_with("kubernetes/")

@@ -151,6 +151,7 @@ fn callers(bundle: &StringMap, namespace: &str) -> Vec<String> {
 fn a_manifest_opens_only_what_its_objects_need() {
     let files = design(
         "addon cnpg { CHART }
+        storage disk : local_path { metrics = true }
         workload demo : manifest { file = \"demo.yaml\" }
         workload hook : manifest { file = \"hook.yaml\" }
         workload serve : manifest { file = \"serve.yaml\" }

@@ -117,7 +117,7 @@ fn a_workload_sets_extended_resources_and_limits() {
 
 #[test]
 fn a_borrower_reaches_every_pool_or_is_told() {
-    let files = case("borrow-pools", &[]);
+    let files = case("borrow-pools", &[("gpu_operator]", "gpu_operator], extras = [users]")]);
     let bundle = built(&files);
     let flavors = documents(&bundle, "kubernetes/scheduling/topology.yaml");
     assert_eq!(

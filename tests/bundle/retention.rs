@@ -85,7 +85,6 @@ fn lvm_storage_takes_only_the_listed_disks() {
 fn the_first_page_names_the_data_without_a_copy() {
     let says = |name, text| bundle_of(name)["README.md"].contains(text);
 
-    assert!(says("lustre", "Prometheus has no volume") && !says("production", "has no volume"));
     assert!(says("production", "snapshots of etcd stay") && !says("lustre", "snapshots of etcd"));
 }
 

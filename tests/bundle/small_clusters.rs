@@ -395,6 +395,7 @@ fabric lan : ethernet { attach = all, existing = true }
 network lan { cidr = 192.168.1.0/24 }
 control_plane { hosts = head }
 pool gpus { hosts = [small, large], mixed = true }
+storage disk : local_path { metrics = true }
 "#;
     let bundle =
         crate::common::build_bundle(&crate::common::checked(&crate::common::project(design)));

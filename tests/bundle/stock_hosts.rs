@@ -110,7 +110,10 @@ fn a_host_driver_replaces_only_the_driver_of_the_operator() {
 
 #[test]
 fn longhorn_hosts_need_space_for_the_volumes_of_workloads_and_add_ons() {
-    let plan = plan(&example("workstations"));
+    let plan = plan(&crate::common::with_edits(
+        &example("workstations"),
+        &[("= k3s", "= k3s, observability {}")],
+    ));
     let needs = plan["site"]["space"].as_array().unwrap();
     let longhorn = needs.iter().find(|need| need["path"] == "/var/lib/longhorn").unwrap();
     assert_eq!(longhorn["bytes"], 200_000_000_000_i64 + (50 << 30));

@@ -141,7 +141,7 @@ fn moving_a_switch_to_another_rack_disturbs_its_hosts() {
 #[test]
 fn an_upgrade_first_fills_the_mirror() {
     let plan = after("rollout", "\"580\"", "\"595\"");
-    assert!(plan.contains("2. Registry mirror") && plan.contains("driver:595"), "{plan}");
+    assert!(plan.contains("1. Registry mirror") && plan.contains("driver:595"), "{plan}");
 }
 
 #[test]

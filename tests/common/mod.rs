@@ -50,6 +50,7 @@ pub const EXAMPLES: &[&str] = &[
     "university",
     "production",
     "serving",
+    "layer",
 ];
 
 /// Reads the source files of an example.
@@ -345,3 +346,6 @@ pub fn commands(comparison: &aic::internal::compare::Comparison) -> String {
     let steps = aic::internal::compare::rollout::steps(comparison).into_iter();
     Vec::from_iter(steps.flat_map(|step| step.commands)).join("\n")
 }
+
+/// A declaration that asks for monitoring, and gives Prometheus its volume.
+pub const METRICS: &str = "storage node_disk : local_path { metrics = true, default = false }";

@@ -68,8 +68,7 @@ fn an_edit_makes_two_messages_at_most() {
                 files.extend(hardware.clone().map(|text| ("hardware.aic".to_owned(), text)));
                 let mut c = aic::compile(&files, "cluster.aic", Options::default());
                 // One of the examples has this advice before any edit.
-                c.diagnostics
-                    .retain(|diagnostic| !["AIC1310", "AIC1420"].contains(&diagnostic.code));
+                c.diagnostics.retain(|diagnostic| diagnostic.code != "AIC1310");
                 if c.diagnostics.len() > 1 {
                     let messages: Vec<String> = c
                         .diagnostics

@@ -23,6 +23,7 @@ fn design(number: &str, text: &str) -> String {
         r#"use std
 cluster lab {{ kubernetes = "1.36", existing = [kubernetes] }}
 host node : cpu_1u
+storage disk : external {{ class = "disk", metrics = true }}
 pool apps {{ hosts = node }}
 
 let n_design = {number}

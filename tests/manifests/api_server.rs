@@ -123,9 +123,8 @@ fn correct_files_raise_nothing() {
     let raised = parallel::each(&some(pairs, 20), 2, |(design, file)| {
         let c = checked(&with_manifest(&read(design), &read(file)));
         // Some advice also applies to valid files: tensor ranks lack NVLink, an object has no
-        // schema, and /dev/shm outlives a crash. The designs have no metrics-server, and no
-        // storage for Prometheus.
-        let true_findings = ["AIC1008", "AIC1612", "AIC1615", "AIC1031", "AIC1420"];
+        // schema, and /dev/shm outlives a crash. The designs have no metrics-server.
+        let true_findings = ["AIC1008", "AIC1612", "AIC1615", "AIC1031"];
         let diagnostics = c.diagnostics.iter().filter(|d| !true_findings.contains(&d.code));
         diagnostics
             .map(|d| format!("{}: {} {}\n", file.display(), d.code, d.message))

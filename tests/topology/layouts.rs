@@ -305,7 +305,7 @@ fabric compute : infiniband { leaf = qm9790, subnet_manager = switch }"#,
     assert!(reported(&checked(&files)).iter().any(|line| line.contains("has no subnet manager")));
 
     let on_hosts = checked(&with_edits(&files, &[(", subnet_manager = switch", "")]));
-    assert!(build_file(&on_hosts, "install/README.md").contains("OpenSM on the hosts"));
+    assert!(build_file(&on_hosts, "README.md").contains("OpenSM on the hosts"));
 }
 
 #[test]

@@ -692,7 +692,7 @@ fn a_routed_fabric_grows_without_a_drain() {
         assert_eq!(aic(dir.path(), &["replan", "f"]).0, 0);
         let diff = aic(dir.path(), &["diff", "build"]).1;
         assert!(
-            diff.contains("Other changes") && !diff.contains("Impact drain"),
+            diff.contains("+ network/switches/") && !diff.contains("Impact drain"),
             "{shape:?}: {diff}"
         );
     }

@@ -104,7 +104,8 @@ fn pods_and_addons_need_a_port_on_the_storage_network() {
     assert!(all[0].contains("workload `job`") || all[1].contains("workload `job`"), "{all:#?}");
     assert!(all.iter().any(|text| text.contains("host `gpu-0` has no port on fabric `san`")));
 
-    let usual = edited(CEPH, "[osd.data]", "[osd.data, gpu.san]");
+    let monitored = edited(CEPH, "cluster lab {", "cluster lab { observability {},");
+    let usual = edited(&monitored, "[osd.data]", "[osd.data, gpu.san]");
     assert_one(&usual, "AIC1221", &["`app`", "rook-ceph-operator", "stack/prometheus"]);
     assert_none(&edited(CEPH, "[osd.data]", "[osd.data, gpu.san, app.san]"), "AIC1221");
 }

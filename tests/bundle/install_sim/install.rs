@@ -408,10 +408,15 @@ fn perform(bundle: &Bundle, action: &Action, state: &mut ClusterState) -> Vec<St
             if !state.namespaces.contains(namespace) {
                 out.push(format!("namespace {namespace} does not exist yet"));
             }
+            // These charts have their ServiceMonitors only if a value asks for them.
+            let switches = ["/enablePrometheus", "/prometheus/operator/serviceMonitor/enabled"];
+            let is_unmonitored =
+                switches.iter().any(|switch| values.pointer(switch) == Some(&false.into()));
             out.extend(
                 chart
                     .needs
                     .iter()
+                    .filter(|kind| !(is_unmonitored && kind.ends_with("/ServiceMonitor")))
                     .filter(|kind| !serves(state, distribution, kind))
                     .map(|kind| format!("the chart needs {kind}, which is not served yet")),
             );

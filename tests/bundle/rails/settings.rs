@@ -77,7 +77,7 @@ fn planes_can_declare_their_names() {
     let existing = case("plane-names", &[("\"1.36\"", "\"1.36\", existing = [kubernetes]")]);
     assert_findings(
         &with_code(&existing, "AIC0907"),
-        &["cannot rename ports on an existing cluster"],
+        &["must be named `enp24s0np0p0` to `enp220s0np0p1`"],
     );
 
     let system = "system split : dgx_b200 { nic rail[8] : connectx_7 { interfaces = \

@@ -80,7 +80,10 @@ fn longhorn_follows_the_changes_of_a_design() {
 
 #[test]
 fn space_counts_the_addons_and_the_disks() {
-    assert!(found(&lab(&[("200GB", "980GB")]), "AIC1203")[0].contains("for add-ons"));
+    assert!(
+        found(&lab(&[("200GB", "980GB"), ("= k3s", "= k3s, observability {}")]), "AIC1203")[0]
+            .contains("for add-ons")
+    );
     assert!(found(&lab(&[("1TB", "4TB")]), "AIC1203")[0].contains("provide at most"));
     assert!(found(&lab(&[("200GB", "900GB")]), "AIC1203").is_empty());
 
@@ -133,27 +136,23 @@ fn an_export_names_only_the_nodes_that_read_it() {
 }
 
 #[test]
-fn a_storage_can_hold_the_metrics() {
-    for (storage, has_volume) in [("local_path", false), ("local_path { metrics = true }", true)] {
-        let bundle = built(&lab(&[(LONGHORN, storage)]));
-        let values = &bundle["install/kube-prometheus-stack/values.yaml"];
-        assert_eq!(values.contains("volumeClaimTemplate"), has_volume);
-        assert_eq!(bundle["README.md"].contains("loses its metrics"), !has_volume);
-    }
+fn a_storage_that_holds_the_metrics_asks_for_monitoring() {
+    const VALUES: &str = "install/kube-prometheus-stack/values.yaml";
+
+    let without = built(&lab(&[(LONGHORN, "local_path")]));
+    assert!(
+        !without.contains_key(VALUES)
+            && without["README.md"].contains("Nothing in this bundle alerts")
+    );
+
+    let with = built(&lab(&[(LONGHORN, "local_path { metrics = true }")]));
+    assert!(with[VALUES].contains("volumeClaimTemplate"));
+    assert!(!with["README.md"].contains("Nothing in this bundle alerts"));
 }
 
 #[test]
-fn every_template_keeps_its_metrics() {
-    for name in [
-        "starter",
-        "workstations",
-        "training",
-        "server",
-        "cloud",
-        "university",
-        "production",
-        "serving",
-    ] {
+fn every_template_with_monitoring_keeps_its_metrics() {
+    for name in ["starter", "training", "cloud", "university", "production", "serving"] {
         let values = &crate::common::bundle_of(name)["install/kube-prometheus-stack/values.yaml"];
         assert!(values.contains("volumeClaimTemplate"), "{name}");
     }

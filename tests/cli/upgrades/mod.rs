@@ -1,5 +1,6 @@
 //! Builds over the bundles that earlier releases wrote.
 
+mod former_defaults;
 mod guard;
 mod locks;
 mod losses;

@@ -102,7 +102,7 @@ is_outdated() {
 number=0 current=''
 step() {
   number=$((number + 1)) current=$1
-  echo "[$number/17] $1$([ -n "${2-yes}" ] || echo ' (skipped)')"
+  echo "[$number/15] $1$([ -n "${2-yes}" ] || echo ' (skipped)')"
   [ -z "$list" ] && [ -n "${2-yes}" ]
 }
 
@@ -152,17 +152,6 @@ if step 'Install node-autoscaler'; then
   sh owned.sh apply-crds node-autoscaler
   if is_outdated node-autoscaler; then
     helm upgrade --install node-autoscaler cluster-autoscaler --repo https://kubernetes.github.io/autoscaler --version 9.59.0 --namespace kube-system --values node-autoscaler/values.yaml --labels=aic.local/design=train --skip-crds --wait --timeout 20m ${description:+--description "$description"}
-  fi
-fi
-
-if step 'Install kube-prometheus-stack'; then
-  plan_before kube-prometheus-stack
-  sh owned.sh check release/monitoring/kube-prometheus-stack
-  sh owned.sh apply-crds kube-prometheus-stack
-  if is_outdated kube-prometheus-stack; then
-    installed=$(helm list --namespace monitoring --short --filter '^kube-prometheus-stack$')
-    helm upgrade --install kube-prometheus-stack kube-prometheus-stack --repo https://prometheus-community.github.io/helm-charts --version 88.5.3 --namespace monitoring --values kube-prometheus-stack/values.yaml --labels=aic.local/design=train --skip-crds --wait --timeout 20m ${description:+--description "$description"}
-    [ -n "$installed" ] || helm upgrade --install kube-prometheus-stack kube-prometheus-stack --repo https://prometheus-community.github.io/helm-charts --version 88.5.3 --namespace monitoring --values kube-prometheus-stack/values.yaml --labels=aic.local/design=train --skip-crds --wait --timeout 20m ${description:+--description "$description"}
   fi
 fi
 
@@ -233,11 +222,6 @@ fi
 if step 'Apply kubernetes/policy'; then
   plan_before kubernetes/policy
   retry sh owned.sh apply kubernetes/policy
-fi
-
-if step 'Apply kubernetes/observability'; then
-  plan_before kubernetes/observability
-  retry sh owned.sh apply kubernetes/observability
 fi
 
 if step 'Test one GPU of each pool' "$gpu_test"; then

@@ -566,7 +566,6 @@ addons() {
   addon jobset-system ''
   addon kube-system ''
   addon kueue-system ''
-  addon monitoring ''
   addon node-feature-discovery ''
 }
 infrastructure() {

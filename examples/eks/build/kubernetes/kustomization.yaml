@@ -6,5 +6,4 @@ resources:
 - gpu
 - scheduling
 - policy
-- observability
 - workloads

@@ -1,4 +1,4 @@
-enablePrometheus: true
+enablePrometheus: false
 enableCertManager: false
 enableVisibilityAPF: true
 kubernetesClusterDomain: cluster.local

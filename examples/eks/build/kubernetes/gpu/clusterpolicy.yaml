@@ -85,7 +85,7 @@ spec:
     image: dcgm-exporter
     version: 4.6.0-4.8.3-distroless
     serviceMonitor:
-      enabled: true
+      enabled: false
       interval: 15s
   nodeStatusExporter:
     enabled: false

@@ -7,7 +7,6 @@ resources:
 - gpu-operator.yaml
 - jobset-system.yaml
 - kueue-system.yaml
-- monitoring.yaml
 - node-feature-discovery.yaml
 - research.yaml
 - user-secrets.policy.yaml

@@ -1,0 +1,77 @@
+//! A project of 0.12 keeps its installer, its monitoring and its extras, or accepts their loss.
+
+use super::Project;
+
+const OBSERVABILITY: &str = "add `observability {}` to the cluster";
+
+/// The upgrade builds without an accepted loss, and restarts nothing.
+#[track_caller]
+fn assert_changes_no_pod(project: &Project) {
+    let diff: serde_json::Value = {
+        let (_, out, _) = super::aic(project.0.path(), &["diff", "build", "--format", "json"]);
+        serde_json::from_str(&out).unwrap()
+    };
+    for change in diff["changes"].as_array().unwrap() {
+        // An existing cluster's new host files describe what its hosts already had to have.
+        let is_host_file = change["file"].as_str().unwrap().starts_with("hosts/");
+        assert!(change["impact"] == "none" || is_host_file, "{change}");
+    }
+    project.run("build", true);
+}
+
+#[test]
+fn the_printed_edits_keep_the_installer_and_the_alerts() {
+    let project = Project::released("0.12.0", "workers");
+    let said = project.run("build", false);
+    let allowance = r#"@allow(ephemeral-metrics, "deployed without a volume")"#;
+    for edit in ["add `control_plane : managed {}`", OBSERVABILITY, allowance] {
+        assert!(said.contains(edit), "{said}");
+    }
+
+    let cluster =
+        format!("control_plane : managed {{}}\n{allowance}\ncluster serve {{ observability {{}},");
+    project.edit("cluster.aic", "cluster serve {", &cluster);
+    assert_changes_no_pod(&project);
+    assert!(project.read("build/kubernetes/observability/rules.yaml").contains("alert:"));
+    assert!(project.read("build/install/install.sh").contains("kube-prometheus-stack"));
+}
+
+#[test]
+fn the_printed_edit_keeps_each_extra_of_an_existing_cluster() {
+    let project = Project::released("0.12.0", "neighbors");
+    let said = project.run("build", false);
+    for extra in ["priorities", "monitoring", "acceptance", "users"] {
+        assert!(said.contains(&format!("The extra {extra} is no longer a default")), "{said}");
+    }
+
+    let (_, edit) = said.split_once("to keep it, set `").unwrap();
+    let (extras, _) = edit.split_once('`').unwrap();
+    project.edit("cluster.aic", "cluster campus {", &format!("cluster campus {{ {extras},"));
+    assert_changes_no_pod(&project);
+}
+
+#[test]
+fn the_printed_edit_keeps_prometheus_and_its_volume() {
+    let project = Project::released("0.12.0", "server");
+    assert!(project.run("build", false).contains(OBSERVABILITY));
+
+    project.edit("cluster.aic", "kubernetes ", "observability {}\n  kubernetes ");
+    assert_changes_no_pod(&project);
+}
+
+#[test]
+fn an_accepted_loss_uninstalls_no_chart() {
+    for name in ["server", "workers"] {
+        let project = Project::released("0.12.0", name);
+        project.accept(&project.run("build", false));
+
+        let rollout = project.run("rollout build", true);
+        let (_, released) = rollout.split_once("Release what stays in the cluster").unwrap();
+        let step = released.split("\n## ").next().unwrap();
+        assert!(step.contains("kube-prometheus-stack"), "{rollout}");
+        for removal in ["delete release", "uninstall these", "helm uninstall"] {
+            assert!(!rollout.contains(removal), "{rollout}");
+        }
+        project.run("build", true);
+    }
+}
