@@ -31,6 +31,10 @@ case "$1 ${2:-}" in
   'repo '*) exit ;;
   'pull '*) pull "$@"; exit ;;
   'upgrade --install') command="upgrade --install $3" && shift 3 ;;
+  'install '[!-]*)
+    [ ! -e "$3" ] || exec "$REAL_HELM" "$@"
+    command="install $2" && shift 2
+    ;;
   'template '[!-]* | 'show '*) command="$1 $2" && shift 2 ;;
   *) exec "$REAL_HELM" "$@" ;;
 esac
