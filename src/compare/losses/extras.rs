@@ -14,8 +14,7 @@ pub fn dropped_by_upgrade([old, new]: &[World; 2]) -> Vec<Lost> {
         return Vec::new();
     }
 
-    let mut dropped = Extra::ALL.to_vec();
-    dropped.retain(|extra| !new.plan.allows(*extra) && is_missed(*extra, old, new));
+    let mut dropped = dropped(old, new);
     // The edit that keeps the installer also restores the other defaults.
     if new.plan.becomes_layer(old.plan) {
         dropped.retain(|extra| *extra == Extra::Monitoring);
@@ -35,6 +34,13 @@ pub fn dropped_by_upgrade([old, new]: &[World; 2]) -> Vec<Lost> {
         });
     }
     losses
+}
+
+/// The extras that the old bundle used, and that the new one lacks.
+pub(super) fn dropped(old: &World, new: &World) -> Vec<Extra> {
+    let mut all = Extra::ALL.to_vec();
+    all.retain(|extra| !new.plan.allows(*extra) && is_missed(*extra, old, new));
+    all
 }
 
 /// Whether the old bundle has something of the extra that the new one lacks.

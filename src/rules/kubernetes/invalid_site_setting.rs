@@ -64,6 +64,7 @@ fn needs_installer(cluster: &Cluster) -> Option<Diagnostic> {
             .at(cluster.at.field(field), "here")
             .why("the design has no `control_plane`, no cloud and no existing cluster")
             .suggest(edit.noting("the bundle then installs the charts"))
+            .or("add `control_plane : managed {}`, which also installs the hosts")
             .or("remove it"),
     )
 }

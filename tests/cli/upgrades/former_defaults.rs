@@ -75,3 +75,10 @@ fn an_accepted_loss_uninstalls_no_chart() {
         project.run("build", true);
     }
 }
+
+#[test]
+fn the_hosts_do_not_lose_their_playbooks_through_another_edit() {
+    let project = Project::released("0.12.0", "workers");
+    project.edit("cluster.aic", "cluster serve {", "cluster serve { existing = [kubernetes],");
+    assert!(project.run("build", false).contains("nothing installs or upgrades the hosts"));
+}
