@@ -25,7 +25,7 @@ pub static RELEASED_BEFORE_MERGE: &Fact = &Fact::new(
     &[],
     "",
     Impact::Rebuild,
-    "it becomes `existing`, but the GitOps controller deletes it unless you release it before you \
+    "it should stay, but the GitOps controller deletes it unless you release it before you \
     merge; `aic rollout` prints the step",
     "docs/reference/bundle.md",
 );

@@ -9,7 +9,7 @@ use crate::compare::reading::plan::Host;
 use crate::compare::{Change, ChangeKind, Impact};
 use crate::generate::lower::provision::{self, Role, Step};
 use crate::language::design::Capability;
-use crate::support::base::bundle_path::Area;
+use crate::support::base::bundle_path::{Area, KUBELET_DROP_IN};
 use crate::support::base::compact::{map_of, set_of};
 use crate::support::base::escape::shell_word;
 
@@ -239,9 +239,7 @@ impl<'a> Rollout<'a> {
                 vec![self.configure(hosts, &in_parallel(hosts))]
             });
         } else if self.after.is_layer {
-            // One instruction covers all batches, because a layer has no commands for them.
-            let files = set_of(delivery.changes.iter().map(|change| change.file.clone()));
-            task.ask_for("give these files to your installer, as README.md describes:", files);
+            list_files_of_layer(task, &delivery.changes);
             self.in_batches(task, &drained, |_| Vec::new());
         } else {
             if !running.is_empty() {
@@ -292,6 +290,24 @@ impl<'a> Rollout<'a> {
 
         let text = format!("apply these files to {}, as hosts/README.md describes:", limit(hosts));
         Action::Do(text, Vec::from_iter(files))
+    }
+}
+
+/// One instruction covers all batches, because a layer has no commands for them.
+fn list_files_of_layer(task: &mut Task, changes: &[&Change]) {
+    let (removed, changed): (Vec<&Change>, Vec<&Change>) =
+        changes.iter().partition(|change| change.what == ChangeKind::Removed);
+    let files = |changes: &[&Change]| set_of(changes.iter().map(|change| change.file.clone()));
+    task.ask_for("give these files to your installer, as README.md describes:", files(&changed));
+    task.ask_for("take the settings of these files out of your installer:", files(&removed));
+
+    let stops_kubelet =
+        |change: &&Change| change.file.ends_with(KUBELET_DROP_IN) && stops_pods(change);
+    if changes.iter().any(stops_kubelet) {
+        task.ask(
+            "if the CPU or memory manager changes, delete its state file in /var/lib/kubelet on \
+            each drained host, before the kubelet starts again",
+        );
     }
 }
 

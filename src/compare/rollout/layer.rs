@@ -25,23 +25,43 @@ impl Rollout<'_> {
             let first_named = task.changes.iter().filter_map(|name| pending.remove(name));
             let changes = Vec::from_iter(first_named.flatten());
 
-            let manual = std::mem::take(&mut task.actions).into_iter().filter_map(for_person);
-            let mut manual = Vec::from_iter(manual);
+            // The work of the commands stays between the instructions that surround them.
+            let mut actions = std::mem::take(&mut task.actions);
+            let first_command = actions.iter().position(is_command).unwrap_or(actions.len());
+            let later = actions.split_off(first_command);
+            task.actions.extend(actions.into_iter().filter_map(for_person));
             task.checks.clear();
 
-            // A Node exists before it gets its labels.
-            if task.events.iter().any(|event| matches!(event, Event::Join(_))) {
-                task.actions.append(&mut manual);
-            }
             add_changes(&mut task, &changes);
             self.add_drains(&mut task);
-            task.actions.extend(manual);
+            task.actions.extend(later.into_iter().filter_map(for_person));
             self.add_adoption(&mut task, &changes);
             if task.has_work() {
                 listed.push(task);
             }
         }
         listed
+    }
+
+    /// The first task of a bundle that takes over from a layer, whose objects have no owner.
+    pub(super) fn end_of_layer(&self) -> Option<Task> {
+        if !self.before.is_layer || self.after.is_layer {
+            return None;
+        }
+
+        let mut task = Task::new("Hand the charts over to the scripts", &[]);
+        task.ask(
+            "list each chart that you keep managing in `existing`, and build again. The next \
+            steps stop at the others, until you pass the `--adopt` that they print",
+        );
+        let mut changes = self.comparison.changes.iter();
+        if changes.any(|change| change.file == gpu_values::FILE && !change.is_released) {
+            task.ask(
+                "annotate the ClusterPolicy, and the ConfigMaps that it names, with \
+                `helm.sh/resource-policy=keep`. Otherwise, the upgrade of the chart deletes them",
+            );
+        }
+        Some(task)
     }
 
     /// The earlier bundle has applied the objects that the chart of a layer creates.
@@ -58,15 +78,18 @@ impl Rollout<'_> {
 
     fn add_drains(&self, task: &mut Task) {
         let mut batches = Vec::new();
-        let mut leaving = Vec::new();
+        let (mut leaving, mut resting) = (Vec::new(), Vec::new());
+        let removed = super::names(&self.leaving);
         for event in &task.events {
             match event {
                 Event::Drain(hosts) => batches.push(hosts.join(" ")),
-                Event::Leave(host) => leaving.push(host.clone()),
+                Event::Leave(host) if removed.contains(&**host) => leaving.push(host.clone()),
+                Event::Leave(host) => resting.push(host.clone()),
                 Event::Join(_) | Event::Apply | Event::Remove => {}
             }
         }
         task.ask_for("one at a time, drain these hosts, and delete their Nodes:", leaving);
+        task.ask_for("one at a time, drain these hosts, and leave them cordoned:", resting);
 
         let work = match task.purpose {
             Purpose::Partitions => format!(
@@ -81,6 +104,10 @@ impl Rollout<'_> {
         };
         task.ask_for(&format!("one line at a time, drain these hosts, {work}:"), batches);
     }
+}
+
+fn is_command(action: &Action) -> bool {
+    matches!(action, Action::Run(_) | Action::Batch(_) | Action::Push { .. })
 }
 
 /// The action, unless it runs a command or belongs to one.

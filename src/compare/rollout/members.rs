@@ -308,6 +308,7 @@ impl<'a> Rollout<'a> {
         if !self.has_new_taints() || !self.leaving.is_empty() {
             task.actions.extend(self.label_nodes());
         }
+        self.taint_new_hosts_of_site(&mut task, &added);
         task
     }
 

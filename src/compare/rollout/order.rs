@@ -229,6 +229,7 @@ impl Rollout<'_> {
             tasks = self.without_commands(tasks);
         }
         super::owners::declare_applied(&mut tasks);
+        tasks.splice(..0, self.end_of_layer());
 
         for task in &mut tasks {
             let effects = effect::merged(std::mem::take(&mut task.effects));

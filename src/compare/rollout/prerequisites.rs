@@ -10,7 +10,7 @@ use crate::compare::differences::needs;
 use crate::compare::differences::tables::columns;
 use crate::compare::{ChangeKind, Side};
 use crate::generate::lower::install::inventory;
-use crate::generate::lower::needs::{CHECKED_DRIVER, DEVICES, Need};
+use crate::generate::lower::needs::{CHECKED_DRIVER, DEVICES, HOST_DRIVER, Need};
 use crate::language::design::Existing;
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::compact::{map_of, set_of};
@@ -202,7 +202,9 @@ impl Rollout<'_> {
                  install it:"
             }
         };
-        task.ask_for(text, changed.iter().filter(|text| !text.contains(CHECKED_DRIVER)).cloned());
+        // A new driver has a step of its own, with drains.
+        let is_driver = |text: &str| text.contains(CHECKED_DRIVER) || text.contains(HOST_DRIVER);
+        task.ask_for(text, changed.iter().filter(|text| !is_driver(text)).cloned());
 
         let drivers = &self.comparison.prerequisites.drivers;
         task.ask_for(

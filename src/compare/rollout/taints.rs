@@ -114,6 +114,15 @@ impl<'a> Rollout<'a> {
         }
     }
 
+    /// In a cluster that the bundle does not install, no script sets the taints of a new node.
+    pub(super) fn taint_new_hosts_of_site(&self, task: &mut Task, hosts: &[&Host]) {
+        if self.after.has_existing(Existing::Kubernetes) {
+            let tainted = hosts.iter().filter(|host| !host.taints.is_empty());
+            let names = tainted.map(|host| host.name.clone());
+            task.ask_for("run `sh kubernetes/nodes/taints.sh`, which taints these hosts:", names);
+        }
+    }
+
     /// A DaemonSet that selects a pool removes its pod until its selector has changed too.
     pub(super) fn new_pool_labels(&self) -> Option<Effect> {
         if !self.comparison.labels_nodes {

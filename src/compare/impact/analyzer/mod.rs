@@ -509,7 +509,7 @@ impl ImpactAnalyzer<'_> {
             "CephObjectStore" if spec["preservePoolsOnDelete"] == true => {
                 impact::storage::PRESERVED
             }
-            _ => fact_of(object, When::Removed),
+            _ => of_drop_in(object).unwrap_or_else(|| fact_of(object, When::Removed)),
         }
     }
 
@@ -545,6 +545,7 @@ impl ImpactAnalyzer<'_> {
         let is_harmless = is_new_release || selected.is_some_and(|hosts| hosts.is_empty());
         let fact = node_labels::of_added(&object.value, self.before)
             .or(replaces_cni.then_some(&impact::creation::CNI_PLUGIN))
+            .or_else(|| of_drop_in(object))
             .or((!is_harmless).then(|| fact_of(object, When::Added)));
         self.add(subject, kind, fact);
     }
@@ -836,6 +837,19 @@ fn worst_of(facts: &[(&'static Fact, usize)]) -> Option<(&'static Fact, usize)> 
 fn holds_files(object: &Object) -> bool {
     kind_of(&object.value) == "ConfigMap"
         && objects::source_of(&object.value).is_some_and(|s| s.ends_with(".files"))
+}
+
+/// A kubelet drop-in that comes or goes changes each of its settings.
+fn of_drop_in(object: &Object) -> Option<&'static Fact> {
+    if !object.file.ends_with(crate::support::base::bundle_path::KUBELET_DROP_IN) {
+        return None;
+    }
+
+    let of_setting = |key: &String| {
+        let field = Field { path: Path(vec![Step::Key(key.into())]), old: None, new: None };
+        impact::of_field(kind_of(&object.value), &object.file, &field)
+    };
+    object.value.as_object()?.keys().filter_map(of_setting).max_by_key(|fact| fact.impact)
 }
 
 fn fact_of(object: &Object, when: When) -> &'static Fact {
