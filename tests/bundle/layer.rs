@@ -131,6 +131,7 @@ fn a_change_shows_its_drain_or_reboot_once() {
     let driver = r#"gpu { driver = "595" }, rdma "#;
     for (old, edit, impact, work) in [
         (template(&[]), ("count = 64", "count = 96"), Impact::Reboot, "reboot"),
+        (case("server"), ("= box", "= box, cpu { manager = static }"), Impact::Drain, "change"),
         (template(&[]), ("rdma ", driver), Impact::Drain, "driver pods"),
         (mig_layer(), (layout, r#"layout = ["7g.40gb"]"#), Impact::Drain, "MIG manager"),
     ] {
@@ -149,6 +150,7 @@ fn a_new_host_joins_before_it_gets_its_labels() {
     let steps = commands(&compared(&template(&[]), &template(&[("train[2]", "train[3]")])));
     let position = |text| steps.find(text).expect(&steps);
     assert!(position("join the cluster") < position("kubernetes/nodes/apply.sh"));
+    assert!(position("join the cluster") < position("kubernetes/nodes/taints.sh"));
 }
 
 #[test]
@@ -162,4 +164,65 @@ fn the_rollout_of_a_layer_has_no_script() {
 
     let (code, out, _) = aic(dir.path(), &["rollout", "old.aic", "new.aic"]);
     assert!(code == 0 && out.contains("hosts/gpus/kernel-cmdline"), "{out}");
+}
+
+fn first_page(design: &StringMap) -> String {
+    build_bundle(&checked_despite(design, &["AIC1417"]))["README.md"].clone()
+}
+
+#[test]
+fn a_driver_that_no_chart_installs_is_required() {
+    let server = |edits: &[(&str, &str)]| first_page(&with_edits(&case("server"), edits));
+    let talos = ("\"1.36\"", "\"1.36\", distribution = talos");
+    for (edit, requirement) in [
+        (("\"1.36\"", "\"1.36\", host_gpu_driver = true"), "must have NVIDIA driver 580"),
+        (("l40s", "mi210"), "must have the amdgpu driver"),
+        (talos, "must have the system extensions with NVIDIA driver 580"),
+    ] {
+        let page = server(&[edit]);
+        assert!(page.contains(requirement) && !page.contains("have no GPU driver"), "{page}");
+    }
+    assert!(server(&[]).contains("have no GPU driver"));
+
+    let old = with_edits(&case("server"), &[talos]);
+    let new = with_edits(&old, &[("hosts = box", "hosts = box, gpu { driver = \"595\" }")]);
+    assert!(compared(&old, &new).worst() >= Impact::Drain);
+}
+
+#[test]
+fn the_first_page_has_the_disk_scripts_and_the_secrets_in_their_place() {
+    let storage =
+        "storage scratch : local_nvme { hosts = train.node, disks = cache, metrics = true }";
+    let page = first_page(&template(&[
+        ("\"1.36\"", "\"1.36\", alerts { secret = \"pager\" }"),
+        ("queue research", &format!("{storage}\nqueue research")),
+    ]));
+    assert!(page.contains("run `hosts/gpus/lvm.sh` once"), "{page}");
+
+    let (_, commands) = page.split_once("## Commands").unwrap();
+    let steps = ["create namespace monitoring", "create secret generic pager", "helm install"];
+    assert!(steps.map(|step| commands.find(step).expect(step)).is_sorted(), "{commands}");
+}
+
+#[test]
+fn a_patch_changes_the_drop_in() {
+    let patch =
+        "patch logs { target = \"hosts/*/kubelet.conf\", merge { containerLogMaxFiles = 9 } }";
+    let design = template(&[("queue research", &format!("{patch}\nqueue research"))]);
+    assert_eq!(drop_in(&built(&design), "gpus")["containerLogMaxFiles"], 9);
+}
+
+#[test]
+fn a_rollout_says_what_stays_and_what_goes() {
+    let steps = |edit| commands(&compared(&template(&[]), &template(&[edit])));
+
+    let resting = steps(("\"1.36\"", "\"1.36\", maintenance = train[0].node[0]"));
+    assert!(resting.contains("leave them cordoned") && !resting.contains("delete their Nodes"));
+
+    let unpinned = steps(("cpu       { manager = static }", ""));
+    let (_, removed) = unpinned.split_once("out of your installer").expect(&unpinned);
+    assert!(removed.contains("kubelet.conf") && removed.contains("state file"), "{unpinned}");
+
+    let scripted = steps(("\"1.36\"", "\"1.36\", existing = [kubernetes]"));
+    assert!(scripted.contains("helm.sh/resource-policy=keep"), "{scripted}");
 }

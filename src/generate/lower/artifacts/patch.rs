@@ -13,6 +13,7 @@ use crate::language::design::Workload;
 use crate::plan::objects::merge;
 use crate::plan::objects::object::Document;
 use crate::support::base::Span;
+use crate::support::base::bundle_path::KUBELET_DROP_IN;
 use crate::support::base::bundle_path::{Area, BundlePath};
 use crate::support::base::folder::Folder;
 
@@ -78,7 +79,8 @@ pub(crate) fn selecting(c: &Compilation, path: &str, object: &Value) -> BTreeSet
     for name in names(path, object) {
         for position in c.addons.patch_targets.matching(&name) {
             let patch = &c.design.patches[position];
-            if (name != path || patch.target.ends_with(".yaml"))
+            let names_file = [".yaml", KUBELET_DROP_IN].iter().any(|it| patch.target.ends_with(it));
+            if (name != path || names_file)
                 && patch.kind.as_ref().is_none_or(|kind| object["kind"] == *kind)
             {
                 found.insert(position);

@@ -576,7 +576,8 @@ impl Assumptions<'_> {
             return;
         }
 
-        if pool.gpu.is_some() && !has_driver {
+        let needs_driver = super::super::plan::machines::host_driver(design, pool).is_some();
+        if pool.gpu.is_some() && !has_driver && !needs_driver {
             self.unless_set(&cluster.at, "host_gpu_driver", "The hosts have no GPU driver");
         }
         if design.scales(pool) {

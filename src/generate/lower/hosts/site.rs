@@ -78,6 +78,14 @@ pub(in crate::generate::lower) fn files(c: &Compilation, pool: &Pool) -> Vec<Hos
     out
 }
 
+/// The scripts that prepare the disks of the storages. OpenShift's operators do that themselves.
+pub(in crate::generate::lower) fn disk_scripts(c: &Compilation, pool: &Pool) -> Vec<HostFile> {
+    match c.design.cluster.distribution.has(Capability::OperatorCatalog) {
+        true => Vec::new(),
+        false => super::scripts::disk_scripts(c, pool),
+    }
+}
+
 /// RDMA pins memory, and `IPC_LOCK` lifts the limit only for root.
 fn memlock_limits(c: &Compilation, pool: &Pool) -> Option<HostFile> {
     // OpenShift runs CRI-O, whose limits are in the MachineConfig.

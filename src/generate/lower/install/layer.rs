@@ -8,6 +8,7 @@ use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
 use crate::generate::lower::artifacts::waits::Awaited;
 use crate::generate::lower::kubernetes::{namespaces, nodes};
+use crate::generate::lower::needs::Need;
 use crate::generate::lower::object::Document;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::devices::Gpus;
@@ -18,15 +19,24 @@ use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
 /// The lines of a shell script that runs in the bundle's directory.
-pub(in crate::generate::lower) fn commands(c: &Compilation, artifacts: &Artifacts) -> Vec<String> {
+pub(in crate::generate::lower) fn commands(
+    c: &Compilation,
+    artifacts: &Artifacts,
+    needs: &[Need],
+) -> Vec<String> {
     let order = Order::new(c, artifacts);
     let mut commands = Commands { c, artifacts, order: &order, lines: Vec::new() };
 
     commands.label_and_taint_nodes();
     commands.create_namespaces_of_charts();
+    if order.has(Folder::Namespaces) {
+        commands.apply_folder(Folder::Namespaces);
+    }
+    commands.ask_for_secrets(needs);
+
     for step in order.infrastructure_steps() {
         match step {
-            Step::LabelNodes => {}
+            Step::LabelNodes | Step::Apply(Folder::Namespaces) => {}
             Step::Apply(folder) => commands.apply_folder(folder),
             Step::Catalog => commands.subscribe(),
             Step::Install(release) => commands.install(release),
@@ -80,6 +90,14 @@ impl Commands<'_> {
 
         for (labels, names) in labelled {
             self.run(format!("kubectl label namespace {} {labels}", names.join(" ")));
+        }
+    }
+
+    /// Only the user has the contents, so these commands are comments.
+    fn ask_for_secrets(&mut self, needs: &[Need]) {
+        for need in needs.iter().filter(|need| !need.command.is_empty()) {
+            let command = need.command.replace(char::is_control, " ");
+            self.run(format!("# Now, unless it exists: {command}"));
         }
     }
 

@@ -2,13 +2,16 @@
 
 use super::{DEVICES, Need};
 use crate::generate::Compilation;
-use crate::generate::lower::hosts::{HardwareNeeds, site};
+use crate::generate::lower::hosts::prerequisites::Prerequisite;
+use crate::generate::lower::hosts::site;
 use crate::generate::lower::kubernetes::constraints::grants;
 use crate::generate::lower::kubernetes::planned_attachments;
 use crate::language::design::devices::{Agent, Gpus, Ports};
 use crate::language::design::{
-    Addition, Capability, Cluster, Component, Existing, Pool, PoolId, Scheduler, StorageKind,
+    Addition, Capability, Cluster, Component, Existing, GpuVendor, Os, Pool, PoolId, Rdma,
+    Scheduler, StorageKind,
 };
+use crate::plan::addons::operators::gpu_operator;
 use crate::plan::nodes::privileges::DevicePrivileges;
 use crate::plan::nodes::{Resources, resources, runtime};
 use crate::support::base::compact::set_of;
@@ -52,6 +55,14 @@ fn of_layer(c: &Compilation) -> Vec<String> {
     let has_untainted_pool = c.nodes.taints.iter().any(Vec::is_empty);
     if !has_untainted_pool && !c.addons.releases.is_empty() {
         needs.push("A node without a taint, for the controllers of the charts".into());
+    }
+
+    // Older charts have no mode for Kata, and an init container that a mirror would miss.
+    let needs_new_chart =
+        !cluster.mirrors().is_empty() || c.design.pools.iter().any(Pool::passes_gpus);
+    let mut charts = c.addons.releases.iter().map(|release| &release.chart.name);
+    if needs_new_chart && charts.any(|name| name == gpu_operator::OPERATOR.chart.name) {
+        needs.push("GPU Operator 26.3 or newer".into());
     }
 
     // The bundle sets the level only in its own namespaces.
@@ -249,7 +260,7 @@ fn of_hosts(c: &Compilation, id: PoolId) -> Vec<String> {
     }
 
     if let Some(ports) = Ports::of(&c.design, pool) {
-        if ports.mode.by_network_operator() {
+        if ports.mode.by_network_operator() || ports.mode == Rdma::Dra {
             needs.push("each host must have the RDMA driver of its NICs".into());
         }
         let names = ports.assumed_names().join("` to `");
@@ -264,10 +275,9 @@ fn of_hosts(c: &Compilation, id: PoolId) -> Vec<String> {
         }
     }
 
-    // The owner's driver container brings these packages.
-    if c.design.cluster.host_gpu_driver {
-        let packages = HardwareNeeds::of(c, pool).beside_host_driver();
-        needs.extend(packages.map(|packages| format!("each host must have {packages}")));
+    needs.extend(host_software(c, pool));
+    for script in site::disk_scripts(c, pool) {
+        needs.push(format!("run `hosts/{}/{}` once on each host", pool.name, script.name));
     }
 
     for name in pool
@@ -292,6 +302,30 @@ fn of_hosts(c: &Compilation, id: PoolId) -> Vec<String> {
         ));
     }
     needs
+}
+
+/// What the hosts need from their installer, because no chart brings it.
+fn host_software(c: &Compilation, pool: &Pool) -> Vec<String> {
+    let driver = pool.gpu.as_ref().map(|gpu| &gpu.driver);
+    let mut texts = Vec::from_iter(Prerequisite::of_pool(c, pool).into_iter().map(|it| it.text));
+    if c.design.cluster.os == Os::Talos && c.design.gpu_vendor(pool) == GpuVendor::Nvidia {
+        let extensions = |version| {
+            format!("the system extensions with NVIDIA driver {version} and the container toolkit")
+        };
+        texts.extend(driver.map(extensions));
+    }
+
+    let mut hosts = pool.hosts.iter().map(|host| &c.design.hosts[*host]);
+    if let Some(host) = hosts.find(|host| host.at.set("firmware.acs").is_some()) {
+        let state = if host.firmware.acs { "on" } else { "off" };
+        texts.push(format!("PCIe Access Control Services {state}, where `firmware` says so"));
+    }
+
+    let sentence = |text: String| match driver.is_some_and(|version| text.contains(version)) {
+        true => format!("{}{text}", super::HOST_DRIVER),
+        false => format!("each host must have {text}"),
+    };
+    texts.into_iter().map(sentence).collect()
 }
 
 fn gpu_devices(c: &Compilation, pool: &Pool) -> Vec<String> {

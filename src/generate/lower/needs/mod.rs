@@ -28,6 +28,9 @@ pub(crate) const DEVICES: &str = "Devices";
 /// Precedes the version of a driver that the owner of the cluster installs.
 pub(crate) const CHECKED_DRIVER: &str = "the images were checked against driver ";
 
+/// Precedes the GPU driver that the installer of the hosts must provide.
+pub(crate) const HOST_DRIVER: &str = "for its GPUs, each host must have ";
+
 /// The kind of a file server's permission. An NFS export has the value
 /// `SERVER:/PATH RANGE,RANGE(OPTIONS)`.
 pub(crate) const EXPORT: &str = "Export";

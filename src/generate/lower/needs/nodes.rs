@@ -306,7 +306,7 @@ fn node_need(labels: &Labels, hosts: &[&str], devices: &BTreeMap<String, i128>) 
         parts.insert(0, format!("the labels `{name}`"));
     }
     if let Some(first) = hosts.first() {
-        parts.insert(0, format!("the name of a host of its pool, such as `{first}`"));
+        parts.insert(0, format!("the name of a host of its pool (such as `{first}`)"));
     }
     words.extend(hosts.iter().map(|host| format!("node/{host}")));
 

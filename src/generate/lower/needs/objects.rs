@@ -279,7 +279,7 @@ fn may_come_from_addon(c: &Compilation, kind: &Kind, users: &Users) -> bool {
 fn api(resource: String) -> Need {
     Need {
         kind: "API".into(),
-        advice: format!("The CRD {resource}, from a component that `existing` lists"),
+        advice: format!("The CRD {resource}, from a component that the bundle does not install"),
         name: resource,
         due: Due::Before,
         ..Need::default()

@@ -81,7 +81,8 @@ fn requirements(bundle: &Bundle) -> String {
         list_of(&programs, "and")
     );
     for need in needs.iter().filter(|need| is_for_user(need)) {
-        let _ = writeln!(out, "- {}.", need.advice);
+        let when = if need.command.is_empty() { "" } else { " where the commands below say so" };
+        let _ = writeln!(out, "- {}{when}.", need.advice);
     }
 
     let namespaces = bundle.artifacts.of_kinds(&["Namespace"]);
@@ -105,8 +106,8 @@ fn is_for_user(need: &Need) -> bool {
 }
 
 fn steps(bundle: &Bundle) -> String {
-    let Bundle { c, artifacts, .. } = *bundle;
-    let lines = commands(c, artifacts);
+    let Bundle { c, artifacts, needs, .. } = *bundle;
+    let lines = commands(c, artifacts, needs);
     if lines.is_empty() {
         return String::new();
     }

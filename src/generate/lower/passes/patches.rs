@@ -239,8 +239,14 @@ fn all_names(artifacts: &Artifacts) -> Vec<String> {
 fn no_match(patch: &Patch, names: &[String]) -> Diagnostic {
     let near = nearest(&patch.target, names.iter().map(String::as_str));
     let near = near.filter(|name| *name != patch.target);
+    let lacks_installer = !names.iter().any(|name| name.ends_with("/kubelet.yaml"));
     let help = match near {
         Some(name) => format!("did you mean `{name}`?"),
+        None if patch.target.ends_with("/kubelet.yaml") && lacks_installer => {
+            "patch `hosts/POOL/kubelet.conf`, or add a `control_plane`, so that the bundle \
+            installs the hosts"
+                .into()
+        }
         None => {
             "use `Kind/name`, `Kind/namespace/name` or the path of a generated YAML file; change \
             the objects of a chart with `addon`"

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::generate::Compilation;
 use crate::language::design::parts::ServerParts;
-use crate::language::design::{Component, Design, GpuVendor, Pool};
+use crate::language::design::{Component, Design, GpuVendor, Os, Pool};
 
 /// What the nodes of one pool and system have in common.
 #[derive(Debug, Serialize, Deserialize)]
@@ -40,10 +40,14 @@ pub(super) fn all(c: &Compilation) -> Vec<Machine> {
     machines
 }
 
-fn host_driver(design: &Design, pool: &Pool) -> Option<String> {
+pub(in crate::generate::lower) fn host_driver(design: &Design, pool: &Pool) -> Option<String> {
     let cluster = &design.cluster;
     let is_from_user = match design.gpu_vendor(pool) {
-        _ if cluster.distribution.brings_gpu_driver() || pool.passes_gpus() => false,
+        _ if pool.passes_gpus() => false,
+        // The image has the driver, and the site builds the image of its own Talos hosts.
+        _ if cluster.distribution.brings_gpu_driver() => {
+            cluster.os == Os::Talos && cluster.supplier(Component::Kubernetes).is_owner()
+        }
         _ if cluster.host_gpu_driver => true,
         _ if cluster.supplier(Component::GpuOperator).is_owner() => false,
         GpuVendor::Nvidia => false,

@@ -30,7 +30,7 @@ parts! {
     ClaimTemplate { name: String }
     HostPaths { driver_install_dir: &'static str }
     NVIDIADriverSpec {
-        default: bool,
+        default: Option<bool>,
         driver_type: &'static str,
         repository: &'static str,
         image: &'static str,

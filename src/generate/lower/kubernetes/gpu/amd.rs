@@ -122,7 +122,7 @@ fn driver_comment(cluster: &Cluster) -> &'static str {
         "Kernel Module Management builds the driver for each node's kernel and stores the image in \
         your registry."
     } else {
-        "The host OS image must include amdgpu (see hosts/README.md). To let Kernel Module \
+        "The host OS image must include amdgpu. To let Kernel Module \
         Management build the driver instead, set a writable registry with `images { mirror = … }`."
     }
 }

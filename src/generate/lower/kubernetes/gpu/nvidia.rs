@@ -87,7 +87,8 @@ fn explain_modules(document: Document, driver: &str, modules: Modules) -> Docume
 fn driver_spec(input: &Input, (id, pool, gpu): &GpuPool) -> NVIDIADriverSpec {
     let modules = Modules::of(input.design(), pool, gpu);
     NVIDIADriverSpec {
-        default: false,
+        // The CRDs before 26.7, which the site of a layer can have, lack this field.
+        default: (!input.design().cluster.is_layer).then_some(false),
         driver_type: "gpu",
         repository: "nvcr.io/nvidia",
         image: "driver",

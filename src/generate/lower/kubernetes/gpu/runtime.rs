@@ -84,8 +84,7 @@ fn explain_handler(class: Document, pool: &Pool) -> Document {
         Runtime::Confidential => {
             explain_overhead(class).because("/handler", confidential_comment(pool))
         }
-        Runtime::Gvisor => class
-            .because("/handler", "This handler requires runsc on the hosts. See hosts/README.md."),
+        Runtime::Gvisor => class.because("/handler", "This handler requires runsc on the hosts."),
     }
 }
 

@@ -8,6 +8,8 @@ use crate::language::design::{Component, Os};
 use crate::support::base::bundle_path::KUBELET_DROP_IN;
 use crate::support::base::escape::code;
 
+const FOR_TALOS: &str = "Talos takes no files, so put its settings in the machine configuration";
+
 /// A table of the files, whose paths are relative to the bundle. Empty if there are none.
 pub(in super::super) fn settings(bundle: &Bundle) -> String {
     let Bundle { c, artifacts, .. } = *bundle;
@@ -21,8 +23,11 @@ pub(in super::super) fn settings(bundle: &Bundle) -> String {
             (KUBELET_DROP_IN.to_owned(), "Copy it to the kubelet's `--config-dir`".to_owned()),
             (KERNEL_ARGUMENTS.to_owned(), "Append its last line to the kernel arguments".into()),
         ];
-        for file in site::files(c, pool) {
+        for file in site::files(c, pool).into_iter().chain(site::disk_scripts(c, pool)) {
             rows.push((file.name, instruction(&file.target)));
+        }
+        if c.design.cluster.os == Os::Talos {
+            rows.iter_mut().for_each(|(_, instruction)| *instruction = FOR_TALOS.into());
         }
 
         for (name, instruction) in rows {
@@ -37,14 +42,10 @@ pub(in super::super) fn settings(bundle: &Bundle) -> String {
     if text.is_empty() {
         return text;
     }
-    let talos = match c.design.cluster.os {
-        Os::Talos => " Talos takes no files, so put their contents in its machine configuration.",
-        _ => "",
-    };
     format!(
         "\nGive these settings to the tool that installs your hosts, and then drain and reboot \
         each host. `aic explain layer` has the steps for kubeadm, Kubespray, RKE2, k3s and \
-        Talos.{talos}\n{text}"
+        Talos.\n{text}"
     )
 }
 
