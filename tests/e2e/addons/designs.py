@@ -1,6 +1,6 @@
 """Writes and builds the small designs of this lab."""
 
-from kit.bundle import DESIGN
+from kit.bundle import DESIGN, EPHEMERAL_METRICS
 from kit.runner import aic
 
 HOSTS = """
@@ -12,9 +12,11 @@ control_plane { hosts = cp, endpoint = 10.10.0.100 }
 """
 
 
-def write(*declarations, settings="", pool="gpus"):
+def write(*declarations, settings="", pool="gpus", ephemeral_metrics=False):
     """`settings` are more fields of the `cluster` declaration."""
     cluster = f'cluster lab {{\n  kubernetes = "1.34"\n  dns = 10.10.0.1\n  {settings}\n}}'
+    if ephemeral_metrics:
+        cluster = f"{EPHEMERAL_METRICS}\n{cluster}"
     DESIGN.write_text("\n".join(["use std", cluster, HOSTS, f"pool {pool} {{ hosts = node }}", *declarations, ""]))
 
 

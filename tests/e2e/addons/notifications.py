@@ -99,7 +99,7 @@ def delivered(receiver):
 
 def gpu_failure():
     """A GPU falls off the bus while a job waits. Slack gets one message for each, and one for the repair."""
-    designs.build(QUEUE, settings=SLACK)
+    designs.build(QUEUE, settings=SLACK, ephemeral_metrics=True)
     exporter, receiver = start([*healthy(), xid(79), WAITING_JOB])
 
     check_gpu_message(receiver)
@@ -112,7 +112,7 @@ def gpu_failure():
 
 def installed():
     """install.sh and the Prometheus Operator set up the same path, with unchanged waiting times."""
-    designs.build(settings=SLACK)
+    designs.build(settings=SLACK, ephemeral_metrics=True)
     installation.start(installation.STACK)
     receiver = Receiver(pod_network.LAB)
 
@@ -133,7 +133,7 @@ def provision_volumes():
 
 def installed_with_volume():
     """install.sh applies the StorageClass after the chart, so Helm must not wait for Prometheus's pod."""
-    designs.write("storage disk : local_path")
+    designs.write("storage disk : local_path { metrics = true }")
     edit("node[2]", "node[1]")
     aic("build")
     installation.start(installation.STACK)
@@ -157,7 +157,7 @@ def check_gpu_message(receiver):
 
 def info_alerts():
     """InfoInhibitor suppresses only the chart's alerts. A long Job notifies only in an add-on's namespace."""
-    designs.build(QUEUE, settings=WEBHOOK)
+    designs.build(QUEUE, settings=WEBHOOK, ephemeral_metrics=True)
     idle = ("DCGM_FI_DEV_GPU_UTIL", {"hostname": "node-1", "gpu": 0}, 0)
     jobs = long_job("team") + long_job("monitoring")
 
@@ -198,7 +198,7 @@ def every_alert():
 
 def group_name():
     """A pool has the name of the rule group for queues."""
-    designs.build(QUEUE, settings=WEBHOOK, pool="queues")
+    designs.build(QUEUE, settings=WEBHOOK, pool="queues", ephemeral_metrics=True)
     _, receiver = start([*healthy(), xid(79), WAITING_JOB])
 
     expected = {("QueuesGpuXidReset", None), ("QueueWaiting", None)}
@@ -210,7 +210,7 @@ def own_template():
     addon = """addon kube_prometheus_stack { values { alertmanager { "templateFiles" {
       "mine.tmpl" = "{{{{ define \\"slack.default.text\\" }}}}Call the administrator.{{{{ end }}}}"
     } } } }"""
-    designs.build(addon, settings=SLACK)
+    designs.build(addon, settings=SLACK, ephemeral_metrics=True)
     _, receiver = start([*healthy(), xid(79)])
 
     assert slack_message(receiver, "GpusGpuXidReset") == "[FIRING:1] GpusGpuXidReset\nCall the administrator."
@@ -224,7 +224,7 @@ def own_route():
         { name = "pager", webhook_configs = [{ url_file = "/etc/alertmanager/secrets/hook/pager" }] },
       ]
     } } } }"""
-    designs.build(QUEUE, addon, settings=WEBHOOK)
+    designs.build(QUEUE, addon, settings=WEBHOOK, ephemeral_metrics=True)
     pager = Receiver()
     _, receiver = start([*healthy(), xid(79), WAITING_JOB], pager=pager)
 
@@ -236,7 +236,7 @@ def own_route():
 def static_targets():
     """Under Argo CD, scrape jobs replace the chart's Endpoints and ServiceMonitors of the control plane."""
     ports = {"kube-etcd": 2381, "kube-controller-manager": 10257, "kube-scheduler": 10259}
-    designs.build(settings="gitops = argocd")
+    designs.build(settings="gitops = argocd, observability {}", ephemeral_metrics=True)
     chart = monitoring.render()
 
     monitors = [item["metadata"]["name"] for item in monitoring.of_kind(chart, "ServiceMonitor")]

@@ -126,17 +126,18 @@ def test_bundle(example, edits=()):
     return install()
 
 
+def required_namespaces():
+    """The namespaces that an existing cluster must have, or that the user of a layer creates."""
+    if (page := Path("build/install/README.md")).exists():
+        return re.findall(r"kubectl get namespace (\S+)", page.read_text())
+    return re.findall(r"kubectl create namespace (\S+)", Path("build/README.md").read_text())
+
+
 def install():
     directories = [path for name in ORDER if (path := Path("build/kubernetes", name)).exists()]
     bundle = [item for path in directories for item in load(kubectl(f"kustomize {path}"))]
     control_plane.define_kinds(bundle)
-    # install/README.md lists the namespaces that an existing cluster must have.
-    create(
-        [
-            new("Namespace", name)
-            for name in re.findall(r"kubectl get namespace (\S+)", Path("build/install/README.md").read_text())
-        ]
-    )
+    create([new("Namespace", name) for name in required_namespaces()])
     if Path("build/kubernetes/nodes/apply.sh").exists():
         sh("build/kubernetes/nodes/apply.sh")
     create_addon_pods()

@@ -14,7 +14,7 @@ from kit.runner import aic, sh
 
 CLUSTER = """\
 use std
-cluster c { kubernetes = "1.34", existing = [kubernetes, gpu_operator, prometheus, cert_manager] }
+cluster c { kubernetes = "1.34", existing = [kubernetes, gpu_operator, prometheus, cert_manager], extras = [users] }
 host node[2] : hgx_h100_8u
 pool gpus { hosts = node, selector = { "example.com/old" = "true" } }
 queue team { gpus = 16 }
@@ -33,8 +33,6 @@ def install() -> None:
     aic("build")
 
     lab.reset()
-    # The bundle's README requires the namespace of the existing Prometheus.
-    api.apply(api.new("v1", "Namespace", "monitoring"))
     for host in planned_nodes():
         register(host, {"example.com/old": "true", "example.com/new": "true"})
     install_queues()

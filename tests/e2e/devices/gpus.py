@@ -12,11 +12,12 @@ from bundle import Bundle
 from comparison import Comparison
 
 from kit import gpu_records
+from kit.bundle import installable_examples
 from kit.runner import EXAMPLES, REPOSITORY, aic
 
 
 def example_designs():
-    yield from EXAMPLES.glob("*/cluster.aic")
+    yield from (EXAMPLES / name / "cluster.aic" for name in installable_examples())
 
     for project in EXAMPLES.glob("*/aic.toml"):
         sites = tomllib.loads(project.read_text()).get("project", {}).get("sites", [])

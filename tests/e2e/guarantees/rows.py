@@ -115,7 +115,7 @@ QUOTAS = [
         "lab",
         [METRICS],
         partial(data.retains_metrics, days=90),
-        r"retention|loses its metrics",
+        r"retention|no volume for its metrics",
         cluster="observability { retention = 90d }",
     ),
 ]

@@ -1,4 +1,4 @@
-"""Installs every example twice, with real Helm, the upstream charts and a real API server."""
+"""Installs every example except `layer` twice, with real Helm, the upstream charts and a real API server."""
 
 import functools
 import os
@@ -12,11 +12,11 @@ from definitions import test_definitions
 from installation import test_bundle
 from user_pods import test_hami, test_jupyterhub
 
-from kit.bundle import contents, examples
+from kit.bundle import contents, installable_examples
 from kit.runner import EXAMPLES, REPOSITORY, aic, main, replace_program
 
 DESIGNS = {
-    **{f"example-{name}": EXAMPLES / name / "cluster.aic" for name in examples()},
+    **{f"example-{name}": EXAMPLES / name / "cluster.aic" for name in installable_examples()},
     **{f"example-environments-{name}": EXAMPLES / f"environments/{name}.aic" for name in ("production", "staging")},
     **{f"other-{file.stem}": file for file in sorted(Path(__file__).resolve().with_name("designs").glob("*.aic"))},
 }

@@ -14,6 +14,8 @@ import yaml
 from kit.runner import EXAMPLES, aic
 
 DESIGN = Path("cluster.aic")
+# Above a cluster with monitoring and no storage for it.
+EPHEMERAL_METRICS = '@allow(ephemeral-metrics, "the lab keeps no metrics")'
 
 
 def edit(old, new, file=DESIGN):
@@ -101,6 +103,11 @@ def objects(directory):
 
 def examples():
     return [path.parent.name for path in sorted(EXAMPLES.glob("*/cluster.aic"))]
+
+
+def installable_examples():
+    """The example `layer` has no scripts, acceptance tests or ClusterPolicy. The lab `layer` installs it."""
+    return [name for name in examples() if name != "layer"]
 
 
 def read_plan(bundle="build"):

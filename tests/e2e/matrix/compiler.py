@@ -12,9 +12,9 @@ from cells import Cell
 from designs import project
 from jobs import Job
 
-# This warning lists the extras of a bundle for an existing cluster. It reports no fault, but its
+# This warning describes what a bundle adds to an existing cluster. It reports no fault, but its
 # words match the oracle's patterns, and its text can change with an otherwise ignored field.
-UNSTATED_EXTRAS = "AIC1423"
+UNREQUESTED_ADDITIONS = "AIC1423"
 
 
 class Diagnostic(NamedTuple):
@@ -44,7 +44,7 @@ def run(directory: Path, cell: Cell, job: Job, *arguments: str) -> Result:
     done = subprocess.run(command, cwd=directory, text=True, capture_output=True, timeout=60, check=False)
     assert done.returncode in (0, 1), f"aic exited with {done.returncode} for {cell}: {done.stderr[-2500:]}"
 
-    reported = [found for found in json.loads(done.stdout)["diagnostics"] if found["code"] != UNSTATED_EXTRAS]
+    reported = [found for found in json.loads(done.stdout)["diagnostics"] if found["code"] != UNREQUESTED_ADDITIONS]
     bundle = directory / "build"
     return Result(
         diagnostics=[Diagnostic(found["code"], found["severity"], found["message"]) for found in reported],

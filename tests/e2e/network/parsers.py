@@ -17,7 +17,7 @@ from kit.runner import EXAMPLES, aic, sh
 ROOT = Path("/run/stock")
 CLUSTER = re.compile(r"(?m)^cluster \w+ \{")
 # These examples do not run Ubuntu or RHEL on hosts that the bundle configures.
-WITHOUT_HOST_FILES = {"cloud", "eks", "existing", "openshift", "talos"}
+WITHOUT_HOST_FILES = {"cloud", "eks", "existing", "layer", "openshift", "talos"}
 
 
 def supplied(variable, file=""):

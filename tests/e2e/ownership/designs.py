@@ -2,6 +2,8 @@
 
 import random
 
+from kit.bundle import EPHEMERAL_METRICS
+
 SERVICE = """workload api : service {
   namespace = "shop"
   image     = "example.com/api:1"
@@ -16,17 +18,21 @@ QUEUE = """queue research { gpus = 2 }
 workload tune : batch { queue = research, image = "example.com/tune:1", gpus = 1, cpu = 2, memory = 4GiB }
 """
 TENANT = ["gpu_operator", "namespaces", "priority_classes"]
+# More than the default, so that a bundle also has Roles and objects outside its namespaces.
+EXTRAS = "extras = [network_policies, hardening, limits, priorities, tuning, acceptance, users]"
 
 
 def design(body, existing=("gpu_operator",), name="lab", settings="", monitoring=False, team="a"):
     scheduler = "kueue" if "queue " in body else "kube"
     return f"""use std
 
+{EPHEMERAL_METRICS if monitoring else ""}
 cluster {name} {{
   kubernetes = "1.34"
   scheduler  = {scheduler}
   existing   = [{", ".join(["kubernetes", *existing])}]
   observability {{ enabled = {str(monitoring).lower()} }}
+  {"" if "extras" in settings else EXTRAS}
   {settings}
 }}
 

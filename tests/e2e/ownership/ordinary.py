@@ -13,7 +13,7 @@ from hand_over import OTHER
 from lab import assert_unchanged, install, says, snapshot
 
 from kit import api, charts
-from kit.bundle import DESIGN, upgrade
+from kit.bundle import DESIGN, EPHEMERAL_METRICS, edit, upgrade
 from kit.namespaces import wait
 from kit.runner import REPOSITORY, sh
 
@@ -137,6 +137,7 @@ def test_upgrade():
     sh("tar", "-xf", REPOSITORY / "tests/data/bundles-0.7.0.tar.xz", "existing/build")
     shutil.copytree(REPOSITORY / "tests/released/0.7.0/existing", ".", dirs_exist_ok=True)
     shutil.copytree("existing/build", "build")
+    edit("cluster home {", "cluster home {\n  " + designs.EXTRAS.replace("]", ", monitoring]"))
     upgrade()
     lab.start()
     api.apply(api.new("v1", "Namespace", "monitoring"))
@@ -159,6 +160,9 @@ def test_upgrade():
 def unpack_earlier_project():
     """Writes a design, its lock file, and the bundle that aic 0.8.0 has built from them."""
     sh("tar", "-xf", Path(__file__).with_name("project-0.8.0.tar.xz"))
+
+    # The upgrade prints these edits, which keep the defaults of that release.
+    edit("cluster lab {", f"{EPHEMERAL_METRICS}\ncluster lab {{\n  {designs.EXTRAS}")
 
 
 def test_upgrade_with_charts():

@@ -135,7 +135,8 @@ class Facts:
         script = self.text("kubernetes/nodes/taints.sh")
         if POOL not in script and not self.text(f"hosts/{pool}/hosts.csv"):
             return None
-        scripted = {line.strip("'") for line in re.findall(rf"(?m)^taint {POOL}={pool} (\S+)", script)}
+        command = rf"(?m)^(?:taint|kubectl taint nodes -l) {POOL}={pool} (\S+)"
+        scripted = {line.strip("'") for line in re.findall(command, script)}
         return scripted | self.node_taints[pool]
 
     def gpu_models(self, pool: str) -> Counter[str] | None:

@@ -44,7 +44,8 @@ def storage_requests(page: Page, facts: Facts) -> Claims:
 
 
 def restrictions(page: Page, facts: Facts) -> Claims:
-    file = "users/README.md" if facts.text("users/README.md") else "install/README.md"
+    # A layer has only its first page.
+    file = next(filter(facts.text, ["users/README.md", "install/README.md", "README.md"]))
     page = Page(facts.root, file)
 
     for row in page.rows("Namespaces"):

@@ -21,7 +21,7 @@ fabric compute : infiniband { attach = su.dgx.rail, topology : rail_optimized { 
 pool gpus { hosts = su.dgx }
 """
 ETHERNET = """use std
-cluster test { kubernetes = "1.36", existing = [kubernetes] }
+cluster test { kubernetes = "1.36", existing = [kubernetes], extras = [acceptance] }
 system box : server_1u { nic lan : ethernet_25g { interfaces = ["eth0"] } }
 rack r[3] { height = 48U, power = 30kW, host node[2] : box }
 fabric lan : ethernet { attach = r.node.lan, topology : rail_optimized { unit = 2, spines = 2 }, leaf = sn3420, spine = sn3420 }

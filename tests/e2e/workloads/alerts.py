@@ -4,8 +4,8 @@ import json
 import re
 from pathlib import Path
 
-from kit.bundle import build, objects, read_plan
-from kit.runner import aic, sh
+from kit.bundle import EPHEMERAL_METRICS, build, objects, read_plan
+from kit.runner import EXAMPLES, aic, sh
 
 UNREACHABLE = "node.kubernetes.io/unreachable"
 
@@ -109,8 +109,14 @@ def selector(labels):
     return "{" + ",".join(f'{key}="{value}"' for key, value in labels.items()) + "}"
 
 
+def build_with_monitoring(example):
+    text = (EXAMPLES / example / "cluster.aic").read_text()
+    head = re.search(r"(?m)^cluster \w+ \{", text)[0]
+    build(example, [] if "observability" in text else [(head, f"{EPHEMERAL_METRICS}\n{head}\n  observability {{}}")])
+
+
 def test(example):
-    build(example)
+    build_with_monitoring(example)
     rules = write_rules()
     plan, design = (
         read_plan(),

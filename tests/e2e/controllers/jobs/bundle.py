@@ -37,9 +37,8 @@ installed = []
 
 
 def diagnostics(severities=("error", "warning")):
-    """Omits AIC1423, which each of these designs gets because it has an existing cluster and no `extras`."""
     found = json.loads(aic("check", "--format", "json", codes=(0, 1)))["diagnostics"]
-    return [entry for entry in found if entry["severity"] in severities and entry["code"] != "AIC1423"]
+    return [entry for entry in found if entry["severity"] in severities]
 
 
 def scheduler():

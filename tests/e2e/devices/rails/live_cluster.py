@@ -9,7 +9,6 @@ from rails.installation import Installation
 from rails.project import BUILD
 
 from kit import api, control_plane
-from kit.bundle import objects
 from kit.runner import aic
 
 
@@ -56,8 +55,6 @@ class Cluster:
         """Runs the printed commands. The lab joins the new hosts in place of Ansible."""
         commands = re.findall(r"(?m)^(?:sh|kubectl) .*", aic("rollout", BUILD))
         self.installation.prepare()
-        control_plane.define_kinds(objects(BUILD / "kubernetes/observability"))
-        control_plane.kubectl(f"apply --server-side -f {BUILD}/kubernetes/namespaces/monitoring.yaml")
 
         for command in commands:
             print(f"     {command}", flush=True)

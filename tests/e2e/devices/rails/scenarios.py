@@ -9,7 +9,7 @@ from rails.fabric import ExistingFabric, check_traffic_between_rails
 from rails.live_cluster import Cluster
 from rails.project import BUILD, CASES, extend, use_case
 
-from kit.bundle import edit, examples
+from kit.bundle import edit, installable_examples
 from kit.namespaces import check, failures
 from kit.runner import EXAMPLES, aic, sh
 
@@ -128,7 +128,7 @@ def run(scenario):
 
 
 SCENARIOS = {
-    **{f"example-{name}": partial(example, name) for name in examples() if uses_network_operator(name)},
+    **{f"example-{name}": partial(example, name) for name in installable_examples() if uses_network_operator(name)},
     **{f"case-{name}": partial(case, name) for name in ("pci-short", "pci-upper", "long-pool-name")},
     **{f"case-{name}": partial(case, name, has_traffic=True) for name in ("gateway", "host-on-rail", "plane-names")},
     "case-supernet": supernet,

@@ -1,9 +1,12 @@
 """Invariants for the objects that a bundle adds to an existing cluster."""
 
+from kit.bundle import load
 from oracle.bundles import Bundle
 from oracle.nodes import Node
 from oracle.pods import Pod
 from oracle.violations import Violation, Violations
+
+HOST_SETTINGS = "cluster/manifests/gpus.yaml"
 
 
 def check(bundle: Bundle, _node: Node, _pod: Pod) -> Violations:
@@ -11,8 +14,11 @@ def check(bundle: Bundle, _node: Node, _pod: Pod) -> Violations:
     if bundle.cell.install == "new":
         return
 
+    # No script applies OpenShift's host settings, so the page must ask the cluster's owner for them.
+    for_owner = load(bundle.files.get(HOST_SETTINGS, "")) if bundle.states(f"apply `{HOST_SETTINGS}`") else []
+
     for item in bundle.objects:
-        if item in bundle.workload:
+        if item in bundle.workload or item in for_owner:
             continue
 
         kind, namespace = item["kind"], item["metadata"].get("namespace")
