@@ -96,6 +96,25 @@ impl Design {
         self.cluster.login.is_some() || !self.queues.is_empty()
     }
 
+    /// The version of the GPU driver, if the user installs it on the pool's hosts.
+    pub(crate) fn host_driver(&self, pool: &Pool) -> Option<String> {
+        let cluster = &self.cluster;
+        let is_from_user = match self.gpu_vendor(pool) {
+            _ if pool.passes_gpus() => false,
+            // The image has the driver, and the site builds the image of its own Talos hosts.
+            _ if cluster.distribution.brings_gpu_driver() => {
+                cluster.os == Os::Talos && cluster.supplier(Component::Kubernetes).is_owner()
+            }
+            _ if cluster.host_gpu_driver => true,
+            _ if cluster.supplier(Component::GpuOperator).is_owner() => false,
+            GpuVendor::Nvidia => false,
+            GpuVendor::Amd => cluster.mirror.is_none(),
+            GpuVendor::Intel => true,
+        };
+        let gpu = pool.gpu.as_ref()?;
+        is_from_user.then(|| gpu.driver.clone())
+    }
+
     /// The operating system of a pool's hosts.
     pub(crate) fn os_of(&self, pool: &Pool) -> Os {
         pool.os.unwrap_or(self.cluster.os)

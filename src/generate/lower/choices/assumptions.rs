@@ -576,7 +576,7 @@ impl Assumptions<'_> {
             return;
         }
 
-        let needs_driver = super::super::plan::machines::host_driver(design, pool).is_some();
+        let needs_driver = design.host_driver(pool).is_some();
         if pool.gpu.is_some() && !has_driver && !needs_driver {
             self.unless_set(&cluster.at, "host_gpu_driver", "The hosts have no GPU driver");
         }

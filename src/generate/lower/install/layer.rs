@@ -8,7 +8,6 @@ use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
 use crate::generate::lower::artifacts::waits::Awaited;
 use crate::generate::lower::kubernetes::{namespaces, nodes};
-use crate::generate::lower::needs::Need;
 use crate::generate::lower::object::Document;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::devices::Gpus;
@@ -18,11 +17,12 @@ use crate::plan::addons::operators::gpu_operator;
 use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
-/// The lines of a shell script that runs in the bundle's directory.
+/// The lines of a shell script that runs in the bundle's directory. `secrets` has the commands that
+/// create the user's Secrets.
 pub(in crate::generate::lower) fn commands(
     c: &Compilation,
     artifacts: &Artifacts,
-    needs: &[Need],
+    secrets: &[&str],
 ) -> Vec<String> {
     let order = Order::new(c, artifacts);
     let mut commands = Commands { c, artifacts, order: &order, lines: Vec::new() };
@@ -32,7 +32,7 @@ pub(in crate::generate::lower) fn commands(
     if order.has(Folder::Namespaces) {
         commands.apply_folder(Folder::Namespaces);
     }
-    commands.ask_for_secrets(needs);
+    commands.ask_for_secrets(secrets);
 
     for step in order.infrastructure_steps() {
         match step {
@@ -94,9 +94,9 @@ impl Commands<'_> {
     }
 
     /// Only the user has the contents, so these commands are comments.
-    fn ask_for_secrets(&mut self, needs: &[Need]) {
-        for need in needs.iter().filter(|need| !need.command.is_empty()) {
-            let command = need.command.replace(char::is_control, " ");
+    fn ask_for_secrets(&mut self, secrets: &[&str]) {
+        for command in secrets {
+            let command = command.replace(char::is_control, " ");
             self.run(format!("# Now, unless it exists: {command}"));
         }
     }

@@ -107,7 +107,8 @@ fn is_for_user(need: &Need) -> bool {
 
 fn steps(bundle: &Bundle) -> String {
     let Bundle { c, artifacts, needs, .. } = *bundle;
-    let lines = commands(c, artifacts, needs);
+    let secrets = needs.iter().map(|need| &*need.command).filter(|command| !command.is_empty());
+    let lines = commands(c, artifacts, &Vec::from_iter(secrets));
     if lines.is_empty() {
         return String::new();
     }

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::generate::Compilation;
 use crate::language::design::parts::ServerParts;
-use crate::language::design::{Component, Design, GpuVendor, Os, Pool};
 
 /// What the nodes of one pool and system have in common.
 #[derive(Debug, Serialize, Deserialize)]
@@ -31,29 +30,11 @@ pub(super) fn all(c: &Compilation) -> Vec<Machine> {
         let ports = host.system.nics().filter(|(.., nic)| nic.is_management());
         machines.push(Machine {
             parts: ServerParts::of(&host.system),
-            host_driver: host_driver(&c.design, &c.design.pools[pool]),
+            host_driver: c.design.host_driver(&c.design.pools[pool]),
             bmc: ports
                 .map(|(_, device, nic)| nic.interfaces.first().cloned().unwrap_or(device.flat()))
                 .collect(),
         });
     }
     machines
-}
-
-pub(in crate::generate::lower) fn host_driver(design: &Design, pool: &Pool) -> Option<String> {
-    let cluster = &design.cluster;
-    let is_from_user = match design.gpu_vendor(pool) {
-        _ if pool.passes_gpus() => false,
-        // The image has the driver, and the site builds the image of its own Talos hosts.
-        _ if cluster.distribution.brings_gpu_driver() => {
-            cluster.os == Os::Talos && cluster.supplier(Component::Kubernetes).is_owner()
-        }
-        _ if cluster.host_gpu_driver => true,
-        _ if cluster.supplier(Component::GpuOperator).is_owner() => false,
-        GpuVendor::Nvidia => false,
-        GpuVendor::Amd => cluster.mirror.is_none(),
-        GpuVendor::Intel => true,
-    };
-    let gpu = pool.gpu.as_ref()?;
-    is_from_user.then(|| gpu.driver.clone())
 }
