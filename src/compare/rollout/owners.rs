@@ -174,7 +174,8 @@ impl Rollout<'_> {
             changes.iter().filter(|change| !matches!(change.what, ChangeKind::Added { .. }))
         {
             let leaves = change.what == ChangeKind::Removed || is_renamed(change);
-            if leaves || change.path().is_in(Folder::Workloads) {
+            let is_of_api_server = change.file == "control-plane/flowcontrol.yaml";
+            if leaves || is_of_api_server || change.path().is_in(Folder::Workloads) {
                 keys.extend(change.deployed_id().map(key));
             }
 
