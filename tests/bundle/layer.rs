@@ -192,7 +192,7 @@ fn a_driver_that_no_chart_installs_is_required() {
 #[test]
 fn the_first_page_has_the_disk_scripts_and_the_secrets_in_their_place() {
     let storage =
-        "storage scratch : local_nvme { hosts = train.node, disks = cache, metrics = true }";
+        "storage scratch : local_nvme { hosts = train.node, disks = data, metrics = true }";
     let page = first_page(&template(&[
         ("\"1.36\"", "\"1.36\", alerts { secret = \"pager\" }"),
         ("queue research", &format!("{storage}\nqueue research")),

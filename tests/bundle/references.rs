@@ -18,6 +18,9 @@ fn all_bundle_references_resolve() {
         // Only HAMi's chart provides this resource.
         let mut errors = bundle.errors();
         errors.retain(|error| *example != "hami" || !error.ends_with("nvidia.com/gpumem"));
+        // The first page of a layer creates the namespaces of its charts.
+        let of_chart = "namespace nvidia-network-operator does not exist";
+        errors.retain(|error| *example != "layer" || !error.ends_with(of_chart));
         assert_eq!(errors, Vec::<String>::new(), "{example}");
     }
 }

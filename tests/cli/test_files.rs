@@ -52,7 +52,8 @@ fn a_snapshot_of_a_failing_design_is_refused() {
 #[test]
 fn an_unexpected_warning_fails_a_test_whatever_the_minimum_version() {
     let design = DESIGN.replace("extras = []", "extras = [network_policies]")
-        + "\nworkload w : batch { image = \"example.com/a:1\", namespace = \"default\", gpus = 1, cpu = 1, memory = 1GiB }";
+        + "\nworkload w : batch { image = \"example.com/a:1\", namespace = \"default\", \
+        gpus = 1, cpu = 1, memory = 1GiB }";
     let run = |settings: &str, expect: &str| {
         let dir = directory(&[
             ("aic.toml", &format!("[project]\n{settings}\n")),

@@ -163,7 +163,8 @@ const FROM_USER_CHARTS: [(&str, &str); 3] = [
 #[test]
 fn every_example_can_be_installed() {
     let mut out = Vec::new();
-    for name in some(EXAMPLES, 10) {
+    // A layer has no installer. The lab `layer` runs the commands of its first page.
+    for name in some(EXAMPLES, 10).into_iter().filter(|name| **name != "layer") {
         let c =
             aic::compile(&example(name), "cluster.aic", aic::internal::lang::Options::default());
         for error in simulate_install(&c, &Bundle::read(bundle_of(name))) {
