@@ -15,8 +15,9 @@ pub fn designs(release: &str) -> PathBuf {
 }
 
 /// The rules that report real mistakes in the released designs.
-pub const MISTAKES: [&str; 9] = [
+pub const MISTAKES: [&str; 10] = [
     "AIC0907",
+    "AIC1117",
     "AIC1203",
     "AIC1221",
     "AIC1222",

@@ -12,7 +12,7 @@ fn container_fields_reach_the_pod() {
         r#"{JOB}, files = "./src/a.py", user = 999, capabilities = "CHOWN", pull_secrets = "ngc"
         service_account = "robot", labels {{ team = "a" }}, annotations {{ note = "b: c" }}
         secret {{ name = "hf", env {{ "HF_TOKEN" = "token" }} }}, secret {{ name = "all" }}
-        config_map {{ name = "settings", path = "/etc/job" }} }}"#
+        config_map {{ name = "settings", path = "/etc/job" }}, queue = everyone }}"#
     ));
     project.write("src/a.py", "print('{x}')\n");
     project.run("build --warn AIC1604", 0);
@@ -53,7 +53,8 @@ fn literal_token_is_reported_but_not_printed() {
 #[test]
 fn services_of_a_manifest_can_be_reached() {
     let project = lab(&format!(
-        "{JOB}, reaches {{ workloads = m }} }}\nworkload m : manifest {{ file = \"m.yaml\" }}"
+        "{JOB}, queue = everyone, reaches {{ workloads = m }} }}
+        workload m : manifest {{ file = \"m.yaml\" }}"
     ));
     project.write(
         "m.yaml",

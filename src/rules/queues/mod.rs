@@ -5,6 +5,7 @@ pub(super) mod ignored_spread;
 pub(super) mod missing_admission_check;
 pub(super) mod missing_gang_scheduling;
 pub(super) mod overcommitted_quota;
+pub(super) mod private_in_queue;
 pub(super) mod queue_feature;
 pub(super) mod queue_gpus;
 pub(super) mod queue_in_shared_namespace;
@@ -37,6 +38,7 @@ pub static RULES: &[&Rule] = &[
     &ignored_spread::RULE,
     &unusable_flavor::RULE,
     &queue_in_shared_namespace::RULE,
+    &private_in_queue::RULE,
 ];
 
 /// Returns the guaranteed GPU quotas of a Kueue, Volcano or KAI queue in a user manifest, with

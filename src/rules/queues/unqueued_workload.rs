@@ -85,6 +85,7 @@ fn leaves_only_queue(cx: &Context, id: WorkloadId, workload: &Workload) -> Optio
         || is_reported
         || requests_no_gpu(workload)
         || workload.queue.is_some()
+        || super::private_in_queue::is_kept_apart(cx.design, workload)
         || !queue.pools.contains(&workload.pool?)
     {
         return None;
