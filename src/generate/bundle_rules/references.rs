@@ -407,7 +407,11 @@ fn check_exists(
         .at(*span, "referenced here")
         .at(workload.at.field("file"), "manifest included here")
         .why("the object that contains this reference would wait indefinitely");
-    Some(diagnostic.help(suggestion(known, reference)))
+    let diagnostic = diagnostic.help(suggestion(known, reference));
+    if *kind == "Gateway" {
+        return Some(diagnostic.or("add `gateway_api` to `existing`, if the site has the Gateway"));
+    }
+    Some(diagnostic)
 }
 
 /// Returns the help text for an unresolved reference.

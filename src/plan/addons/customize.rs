@@ -109,6 +109,11 @@ fn new_release(c: &Context, addon: &Addon, files: &Files) -> Result<Release> {
             "is not used by this design",
             "declare the feature that needs it, or install its chart under another name",
         ),
+        None if addon.chart.is_none() && addon.name == "traefik" => refuse(
+            "is not used by this design",
+            "declare a gateway with `controller = traefik` on k3s, or set `chart`, `repository` \
+            and `version` to install it yourself",
+        ),
         None if addon.chart.is_none() => Err(validate::unknown_name(addon, files)),
         None => Ok(Release::new(&addon.name, source)),
     }

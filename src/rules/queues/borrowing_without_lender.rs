@@ -119,8 +119,16 @@ fn too_little(queue: &Queue, lenders: &[&Queue], lent: i64) -> Diagnostic {
         queue.name,
         count_of(queue.borrow as usize, "GPU")
     ));
-    at_lenders(diagnostic.at(queue.at.field("borrow"), "borrowed here"), lenders)
-        .help(format!("set `borrow = {lent}`, or increase `lend` on another queue of its pools"))
+    // With `borrow = 0`, the queue could not use the idle GPUs that it asks for.
+    let help = match lenders {
+        [] => format!(
+            "declare a queue that owns the GPUs to lend, with the same `cohort` and pools as `{}`",
+            queue.name
+        ),
+        _ if lent == 0 => "increase `gpus` or `lend` on another queue of its pools".into(),
+        _ => format!("set `borrow = {lent}`, or increase `lend` on another queue of its pools"),
+    };
+    at_lenders(diagnostic.at(queue.at.field("borrow"), "borrowed here"), lenders).help(help)
 }
 
 fn at_lenders(diagnostic: Diagnostic, lenders: &[&Queue]) -> Diagnostic {

@@ -105,7 +105,12 @@ fn with_cause(diagnostic: Diagnostic, design: &Design, workload: &Workload) -> D
             }
             _ => (workload.at.head, "has no queue"),
         };
-        return with_queues(diagnostic.at(at, label), design, workload);
+        let diagnostic = with_queues(diagnostic.at(at, label), design, workload);
+        let has_own_queues = design.cluster.supplier(Component::Namespaces).is_bundle();
+        if design.cluster.scheduler != Scheduler::Kube || !has_own_queues {
+            return diagnostic;
+        }
+        return with_scheduler(diagnostic, design);
     }
 
     let cluster = &design.cluster;
@@ -114,6 +119,15 @@ fn with_cause(diagnostic: Diagnostic, design: &Design, workload: &Workload) -> D
         .at(workload.at.field("nodes"), format!("{} pods", workload.nodes))
         .suggest(cluster.at.edit("scheduler", "kueue"))
         .or("use `volcano` or `kai`")
+}
+
+/// A queue alone is not enough, so none of its edits remains.
+fn with_scheduler(mut diagnostic: Diagnostic, design: &Design) -> Diagnostic {
+    diagnostic.fixes.clear();
+    let Some(join) = diagnostic.help.take() else { return diagnostic };
+    diagnostic
+        .at(design.cluster.at.field("scheduler"), "schedules each pod separately")
+        .help(format!("set the cluster's `scheduler` to `kueue`, `volcano` or `kai`. Then {join}"))
 }
 
 /// Offers the queues that have quota in the workload's pool.
@@ -131,10 +145,13 @@ fn with_queues(diagnostic: Diagnostic, design: &Design, workload: &Workload) -> 
         );
     }
 
+    // A queue for all pools would also change how their servers are placed.
+    let fields = pool.map(|id| format!(" {{ pool = {} }}", design.pools[id].at.path()));
     diagnostic.help.get_or_insert_with(|| {
-        "declare a queue for the pool, such as `queue everyone`, and set `queue = everyone` \
-        in this workload"
-            .into()
+        format!(
+            "declare `queue jobs{}`, and set `queue = jobs` in this workload",
+            fields.unwrap_or_default()
+        )
     });
     diagnostic
 }
