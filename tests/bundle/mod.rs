@@ -38,6 +38,7 @@ mod ownership;
 mod platforms;
 mod pod_blocks;
 pub mod provision;
+mod queue_neighbors;
 mod quotas;
 mod rails;
 pub mod readers;

@@ -3,17 +3,19 @@
 use std::fmt::Display;
 
 use crate::generate::Compilation;
-use crate::generate::lower::recoveries::recoveries;
 use crate::language::design::PoolRole;
 use crate::language::design::{Component, Extra, Origin, ShapeWord};
+use crate::plan::addons::operators::kueue;
 use crate::plan::choices::{Choice, Kind};
 use crate::plan::topology::Tier;
 use crate::support::base::compact::set_of;
 use crate::support::base::names::{count_of, list_of, some_of};
+use crate::support::versions;
 
 pub(super) fn all(c: &Compilation) -> Vec<Choice> {
     let mut list = Defaults { c, items: Vec::new() };
     list.of_queues();
+    list.of_unready_jobs();
     list.of_recovery();
     list.of_fabrics();
     list.of_ceph();
@@ -69,6 +71,29 @@ impl Defaults<'_> {
         }
     }
 
+    /// Kueue does this even in a queue that preempts nothing.
+    fn of_unready_jobs(&mut self) {
+        const EDIT: &str = "`@allow(addon-override, \"slow starts\") addon kueue { values { \
+            managerConfig { controllerManagerConfigYaml { waitForPodsReady { timeout = \"2h\", \
+            recoveryTimeout = \"2h\" } } } } }`";
+
+        let Some(release) = self.c.addons.find(versions::KUEUE.name) else { return };
+        let is_stated = release.fields.iter().any(|(path, _)| path.contains("/waitForPodsReady"));
+        let Some([start, recovery]) = kueue::ready_timeouts(release) else { return };
+        if is_stated || release.catalogued.is_some() {
+            return;
+        }
+
+        self.items.push(Choice {
+            kind: Kind::Default,
+            subject: Some("Unready jobs"),
+            remedy: Some(EDIT.into()),
+            ..Choice::assumption(format!(
+                "Kueue evicts them after {start} at their start, and after {recovery} later on"
+            ))
+        });
+    }
+
     fn of_recovery(&mut self) {
         for job in self.c.design.workloads.iter().filter(|job| job.restarts_for_faults() > 0) {
             let text = format!(
@@ -78,15 +103,6 @@ impl Defaults<'_> {
                 job.restarts_for_faults()
             );
             self.add("Restarts", (&job.at, "restarts"), text, Some(job.restarts.to_string()));
-        }
-
-        if recoveries(self.c).0.iter().any(|row| row.is_released) {
-            self.items.push(Choice {
-                kind: Kind::Default,
-                subject: Some("Jobs on a dead host"),
-                remedy: Some("the patch under \"Recovery\"".into()),
-                ..Choice::assumption("They restart without a fence".into())
-            });
         }
     }
 

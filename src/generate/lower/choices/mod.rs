@@ -15,7 +15,9 @@ pub(super) fn collect(c: &Compilation, artifacts: &Artifacts) -> Vec<Choice> {
     // On a cluster that others run, a default only describes what is there.
     let known = set_of(assumed.iter().map(|choice| (&choice.declaration, &choice.field)));
     let mut defaults = defaults::all(c);
-    defaults.retain(|choice| !known.contains(&(&choice.declaration, &choice.field)));
+    defaults.retain(|choice| {
+        choice.field.is_none() || !known.contains(&(&choice.declaration, &choice.field))
+    });
 
     [assumed, defaults, pools::all(&c.design)].concat()
 }

@@ -58,6 +58,14 @@ pub(crate) fn releases_pods(design: &Design) -> bool {
     configures_kueue(design)
 }
 
+/// How long the pods of a job may be unready: at its start, and after it has run.
+pub(crate) fn ready_timeouts(release: &crate::plan::addons::Release) -> Option<[String; 2]> {
+    let text = release.values.pointer(CONFIGURATION)?.as_str()?;
+    let configuration: Value = serde_saphyr::from_str(text).ok()?;
+    let timeout = |key| Some(configuration["waitForPodsReady"][key].as_str()?.to_owned());
+    Some([timeout("timeout")?, timeout("recoveryTimeout")?])
+}
+
 fn values(c: &Context) -> Value {
     let cluster = &c.design.cluster;
     let (cpu, memory) =

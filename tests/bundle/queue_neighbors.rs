@@ -1,0 +1,120 @@
+//! What a queue shares with the workloads beside it, and the helps that lead to queues.
+
+use crate::common::*;
+
+const LAB: &str = r#"use std
+cluster lab { kubernetes = "1.36", dns = 192.168.1.1 }
+host head : server_1u
+host node[3] : server_2u { gpu = l40s, gpus = 2 }
+fabric lan : ethernet { attach = all, existing = true }
+network lan { cidr = 192.168.1.0/24 }
+control_plane { hosts = head }
+pool gpus { hosts = node }
+storage nas : nfs { server = "192.168.1.250:/export", capacity = 9TB }
+volume whole { storage = nas, size = 1TB, access = read_write_many, existing = "." }
+"#;
+
+const JOB: &str = r#"image = "example.com/job:1", gpus = 1, cpu = 1, memory = 8GiB"#;
+
+fn with_job(fields: &str) -> StringMap {
+    project(&format!(
+        "{LAB}queue students {{ gpus = 6 }}\nworkload job : batch {{ {JOB}, {fields} }}"
+    ))
+}
+
+fn finding(files: &StringMap, code: &str) -> Option<aic::internal::base::Diagnostic> {
+    checked(files).diagnostics.into_iter().find(|found| found.code == code)
+}
+
+#[test]
+fn nothing_private_enters_a_namespace_with_roles_by_default() {
+    for private in [
+        r#"secret { name = "db" }"#,
+        r#"pull_secrets = ["registry"]"#,
+        r#"service_account = "cleaner""#,
+        "reaches { networks = 10.9.0.0/24 }",
+        r#"mount { volume = whole, path = "/all" }"#,
+    ] {
+        let files = with_job(private);
+        let found = finding(&files, "AIC1117").expect(private);
+
+        let [apart, joined] = &found.fixes[..] else { panic!("{found:?}") };
+        for (fix, namespace) in [(apart, "job"), (joined, "students")] {
+            let bundle = build_bundle(&checked(&edits::apply(&files, &checked(&files), fix)));
+            let job = &documents(&bundle, "kubernetes/workloads/job/job.yaml")[0];
+            assert_eq!(job["metadata"]["namespace"], namespace, "{private}");
+        }
+    }
+}
+
+#[test]
+fn other_jobs_stay_in_the_only_queue() {
+    let without_roles = ("dns =", "extras = [], dns =");
+    let shared = ("existing = \".\"", "existing = \".\", namespaces = [\"students\"]");
+    for files in [
+        with_job("args = [\"--fast\"]"),
+        with_edits(&with_job(r#"secret { name = "db" }"#), &[without_roles]),
+        with_edits(&with_job(r#"mount { volume = whole, path = "/all" }"#), &[shared]),
+    ] {
+        let bundle = build_bundle(&checked(&files));
+        let job = &documents(&bundle, "kubernetes/workloads/job/job.yaml")[0];
+        assert_eq!(job["metadata"]["namespace"], "students");
+    }
+}
+
+#[test]
+fn the_first_page_has_kueues_timeouts_and_an_edit_that_changes_them() {
+    let files = with_job("args = []");
+    let page = build_file(&checked(&files), "README.md");
+    let row = page.lines().find(|line| line.starts_with("| Unready jobs")).expect(&page);
+    assert!(row.contains("after 15m") && row.contains("after 30m"), "{row}");
+
+    let edit = row.split('`').nth(1).unwrap();
+    let changed = checked(&project(&format!("{}\n{edit}", files["cluster.aic"])));
+    assert_eq!(reported(&changed), reported(&checked(&files)));
+
+    let bundle = build_bundle(&changed);
+    let values = &bundle["install/kueue/values.yaml"];
+    assert!(values.contains("timeout: 2h") && values.contains("recoveryTimeout: 2h"), "{values}");
+    assert!(!bundle["README.md"].contains("Unready jobs"));
+}
+
+#[test]
+fn the_help_for_a_gang_ends_its_warning() {
+    let job = format!("workload job : training {{ {JOB}, nodes = 2 }}");
+    let help = |design: &str| finding(&project(design), "AIC1105").and_then(|found| found.help);
+
+    let design = format!("{LAB}{job}");
+    assert!(help(&design).unwrap().starts_with("declare `queue jobs { pool = gpus }`"));
+    let queued = edited(&design, "nodes = 2", "nodes = 2, queue = jobs");
+    assert_eq!(help(&format!("{queued}\nqueue jobs {{ pool = gpus }}")), None);
+
+    let plain = edited(&design, "dns =", "scheduler = kube, dns =");
+    assert!(help(&plain).unwrap().starts_with("set the cluster's `scheduler`"));
+}
+
+#[test]
+fn a_queue_without_a_lender_is_told_to_get_one() {
+    let borrower = format!("{LAB}queue guest {{ gpus = 0, borrow = 4, cohort = \"all\" }}");
+    let help = finding(&project(&borrower), "AIC1102").unwrap().help.unwrap();
+    assert!(help.starts_with("declare a queue that owns the GPUs"), "{help}");
+
+    let owner = format!("{borrower}\nqueue owner {{ gpus = 6, cohort = \"all\" }}");
+    assert!(finding(&project(&owner), "AIC1102").is_none());
+}
+
+#[test]
+fn the_sites_gateway_and_an_unused_traefik_get_their_fix() {
+    let route = "{ apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, \
+        metadata: { name: r }, spec: { parentRefs: [{ name: main, namespace: edge }] } }";
+    let gateway = r#"gateway edge { controller = site, class = "edge/main" }
+        workload routes : manifest { file = "route.yaml" }"#;
+    let files = with_file(&project(&format!("{LAB}{gateway}")), "route.yaml", route);
+    assert!(finding(&files, "AIC1604").unwrap().help.unwrap().contains("`gateway_api`"));
+
+    let existing = with_edits(&files, &[("dns =", "existing = [gateway_api], dns =")]);
+    assert!(finding(&existing, "AIC1604").is_none());
+
+    let traefik = finding(&project(&format!("{LAB}addon traefik {{}}")), "AIC1410").unwrap();
+    assert!(traefik.message.contains("is not used by this design"), "{}", traefik.message);
+}
