@@ -196,8 +196,15 @@ fn ten_planted_errors_are_found_at_their_lines() {
     let mut texts = large_cluster();
     let c = checked(&texts);
     assert_eq!(reported(&c), NONE);
-    let installed =
-        ["hosts/", "control-plane/", "network/switches/", "kubernetes/gpu/", "kubernetes/network/"];
+    // No script applies the other files in hosts/.
+    let installed = [
+        "hosts/install-plan.json",
+        "ansible/",
+        "control-plane/",
+        "network/switches/",
+        "kubernetes/gpu/",
+        "kubernetes/network/",
+    ];
     let is_change = |path: &&String| {
         path.ends_with("/values.yaml") || installed.iter().any(|prefix| path.starts_with(prefix))
     };

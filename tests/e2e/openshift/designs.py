@@ -108,7 +108,7 @@ def own_designs() -> dict[str, str]:
         "rdma-root": rdma + training("user = 0"),
         "rdma-user": rdma + training("user = 1000"),
         "rdma-mpijob-root": rdma + training("form = mpijob", "user = 0"),
-        "rdma-account": rdma + training('service_account = "runner"'),
+        "rdma-account": rdma + training('service_account = "runner"', "queue = team"),
         "rdma-volume": rdma + SHARED_VOLUME + training(MOUNT),
         "rdma-template": rdma + training("replicas = 0"),
         "rdma-template-trainjob": rdma + training("replicas = 0", "form = trainjob"),
