@@ -11,7 +11,7 @@ pub(super) mod checkpoints;
 mod cron;
 mod eligibility;
 mod event;
-#[cfg(not(target_arch = "wasm32"))]
+#[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI upgrades"))]
 mod extras;
 mod facts;
 mod flows;
