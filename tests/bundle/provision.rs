@@ -174,7 +174,8 @@ fn playbooks_pass_ansible_lint_and_syntax_check() {
             let text = [output.stdout, output.stderr].concat();
             assert!(output.status.success(), "{command}: {}", String::from_utf8_lossy(&text));
         };
-        if scripts.insert(&bundle["install/install.sh"]) {
+        // A layer has no installer.
+        if bundle.get("install/install.sh").is_some_and(|script| scripts.insert(script)) {
             run("shellcheck install/install.sh");
         }
         if !bundle.contains_key("ansible/site.yml") {
