@@ -92,7 +92,7 @@ pub(crate) fn owners<'a>(design: &'a Design, manifests: &'a [Manifest]) -> Owner
     };
 
     for queue in &design.queues {
-        add(&queue.namespace, Owner::Queue, &queue.at);
+        queue.namespaces.iter().for_each(|name| add(name, Owner::Queue, &queue.at));
     }
     for (id, workload) in design.workloads.with_ids() {
         if workload.sound && uses_own_namespace(design, manifests, id) {

@@ -118,3 +118,61 @@ fn the_sites_gateway_and_an_unused_traefik_get_their_fix() {
     let traefik = finding(&project(&format!("{LAB}addon traefik {{}}")), "AIC1410").unwrap();
     assert!(traefik.message.contains("is not used by this design"), "{}", traefik.message);
 }
+
+/// The names of the objects of a kind, with their namespaces.
+fn all_of(bundle: &StringMap, kind: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    for path in bundle.keys().filter(|it| it.starts_with("kubernetes/") && it.ends_with(".yaml")) {
+        for object in documents(bundle, path).iter().filter(|object| object["kind"] == kind) {
+            let [namespace, name] = ["namespace", "name"].map(|key| &object["metadata"][key]);
+            names.push(format!("{}/{}", namespace.as_str().unwrap_or(""), name.as_str().unwrap()));
+        }
+    }
+    names.sort();
+    names
+}
+
+fn with_list(scheduler: &str, namespaces: &str) -> StringMap {
+    let design = format!(
+        "{LAB}queue both {{ gpus = 6, namespace = {namespaces} }}\n\
+        workload first : batch {{ {JOB} }}\n\
+        workload second : batch {{ {JOB}, namespace = \"speech\" }}"
+    );
+    with_edits(&project(&design), &[("dns =", &format!("scheduler = {scheduler}, dns ="))])
+}
+
+#[test]
+fn the_namespaces_of_a_list_share_one_quota() {
+    for (scheduler, kind) in [("kueue", "ClusterQueue"), ("volcano", "Queue"), ("kai", "Queue")] {
+        let files = with_list(scheduler, r#"["vision", "speech", "vision"]"#);
+        let bundle = build_bundle(&checked(&files));
+
+        assert!(all_of(&bundle, kind).contains(&"/both".into()), "{scheduler}");
+        assert_eq!(all_of(&bundle, "Job"), ["speech/second", "vision/first"]);
+        assert_eq!(
+            all_of(&bundle, "RoleBinding"),
+            ["speech/both-admin", "speech/both-user", "vision/both-admin", "vision/both-user"]
+        );
+        // A limit on GPUs in each namespace would not be shared.
+        for namespace in ["speech", "vision"] {
+            let policies = &bundle[&format!("kubernetes/policy/{namespace}.yaml")];
+            assert!(!policies.contains("requests.nvidia.com/gpu"), "{scheduler}");
+        }
+    }
+}
+
+#[test]
+fn a_list_needs_a_name_and_a_scheduler_that_shares_quota() {
+    assert!(finding(&with_list("kube", r#"["vision", "speech"]"#), "AIC1108").is_some());
+    assert!(finding(&with_list("kube", r#"["speech"]"#), "AIC1108").is_none());
+    assert!(finding(&with_list("kueue", "[]"), "AIC0202").is_some());
+}
+
+#[test]
+fn a_single_namespace_is_still_read_as_a_string() {
+    let files = with_edits(
+        &with_list("kueue", r#""vision""#),
+        &[(r#"namespace = "speech""#, r#"namespace = "{both.namespace}-two""#)],
+    );
+    assert!(all_of(&build_bundle(&checked(&files)), "Job").contains(&"vision-two/second".into()));
+}

@@ -122,7 +122,7 @@ fn queue_summary(program: &Program, target: Span) -> Option<String> {
 
     let mut parts = Vec::from_iter(queue.gpus.map(|gpus| count_of(gpus as usize, "GPU")));
     parts.extend(queue.pools.iter().map(|id| format!("pool `{}`", design.pools[*id].name)));
-    parts.push(format!("namespace `{}`", queue.namespace));
+    parts.extend(queue.namespaces.iter().map(|name| format!("namespace `{name}`")));
     Some(parts.join(", "))
 }
 

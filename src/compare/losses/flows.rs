@@ -151,8 +151,8 @@ impl<'a> Network<'a> {
         }
 
         // Users and charts create pods that the bundle does not list.
-        for queue in &worlds[OLD].plan.queues {
-            network.add_undeclared(queue.namespace.as_deref().unwrap_or(&queue.name), &Value::Null);
+        for namespace in worlds[OLD].plan.queues.iter().flat_map(|queue| queue.namespaces()) {
+            network.add_undeclared(namespace, &Value::Null);
         }
         for namespace in worlds[OLD]
             .all("Namespace")

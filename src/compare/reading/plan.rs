@@ -178,6 +178,16 @@ pub struct Queue {
     pub gpus: Option<i64>,
     pub(crate) cohort: Option<String>,
     pub namespace: Option<String>,
+    #[serde(default)]
+    other_namespaces: Vec<String>,
+}
+
+impl Queue {
+    /// The oldest plans name none, and their queue has the namespace of its own name.
+    pub(crate) fn namespaces(&self) -> impl Iterator<Item = &str> {
+        let first = self.namespace.as_ref().unwrap_or(&self.name);
+        std::iter::once(first).chain(&self.other_namespaces).map(String::as_str)
+    }
 }
 
 #[derive(Debug, Deserialize)]
@@ -410,18 +420,18 @@ impl Plan {
     /// Returns whether a workload or queue uses the namespace. Other namespaces belong to operators
     /// and contain no data.
     pub fn is_used(&self, namespace: &str) -> bool {
-        let used = self
-            .workloads
-            .iter()
-            .map(|workload| &workload.namespace)
-            .chain(self.queues.iter().map(|queue| &queue.namespace));
-        used.flatten().any(|used| used == namespace)
+        let mut of_workloads = self.workloads.iter().flat_map(|workload| &workload.namespace);
+        of_workloads.any(|used| used == namespace) || self.has_queue_in(namespace)
+    }
+
+    pub(crate) fn has_queue_in(&self, namespace: &str) -> bool {
+        self.queues.iter().flat_map(Queue::namespaces).any(|name| name == namespace)
     }
 
     /// The users of a queue, and a user manifest, can have PVCs that the plan does not list.
     pub(crate) fn may_have_data(&self, namespace: &str) -> bool {
         let is_in = |declared: &Option<String>| declared.as_deref() == Some(namespace);
-        if self.queues.iter().any(|queue| is_in(&queue.namespace)) {
+        if self.has_queue_in(namespace) {
             return true;
         }
 

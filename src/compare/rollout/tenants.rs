@@ -62,8 +62,7 @@ impl<'a> Rollout<'a> {
 
         let mut actions = Vec::new();
         for queue in &self.before.queues {
-            if let Some(namespace) = queue.namespace.as_deref().filter(|name| closed.contains(name))
-            {
+            for namespace in queue.namespaces().filter(|name| closed.contains(name)) {
                 actions.push(stop(&[namespace, &queue.name, "--all"]));
             }
         }

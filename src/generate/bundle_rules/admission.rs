@@ -118,7 +118,7 @@ impl Cluster<'_> {
     }
 
     fn may_create(&self, queue: &Queue, object: &Object) -> bool {
-        let role = self.find("Role", Some(&queue.namespace), &format!("{}-user", queue.name));
+        let role = self.find("Role", Some(&object.home), &format!("{}-user", queue.name));
         role.into_iter()
             .flat_map(|role| role.find("rules.*"))
             .any(|rule| lists(rule, "verbs", "create") && covers(rule, object))

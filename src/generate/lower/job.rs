@@ -34,8 +34,13 @@ pub(crate) fn use_queue_template(c: &Compilation, id: WorkloadId, job: &mut Vec<
     let workload = &c.design.workloads[id];
     let Some(queue) = workload.queue.map(|id| &c.design.queues[id]) else { return };
 
+    let namespace = &workload.namespace;
+    if !queue.namespaces.contains(namespace) {
+        return;
+    }
+
     for template in UserClaim::all(&c.design, queue) {
-        let shared = template.document(&kubernetes::Input::new(c), queue).value;
+        let shared = template.document(&kubernetes::Input::new(c), queue, namespace).value;
         let is_equal = |document: &Document| {
             document.value["spec"] == shared["spec"]
                 && document.value["metadata"]["namespace"] == shared["metadata"]["namespace"]

@@ -364,7 +364,7 @@ fn default_namespace<'a>(
         if let Some(name) = object.queue()
             && let Some(queue) = design.queues.iter().find(|queue| name.as_str() == queue.name)
         {
-            return &queue.namespace;
+            return queue.default_namespace();
         }
     }
     "default"

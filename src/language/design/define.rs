@@ -333,6 +333,9 @@ field_types! {
         |s, name| Some(s.switch_models(name));
     /// A list of strings.
     Texts = schema::STRINGS, Vec<String>, Vec::new(), |s, name| Some(s.texts(name));
+    /// One string, or a list of them.
+    OneOrMoreTexts = Type::OneOrMore(&Type::String), Vec<String>, Vec::new(),
+        |s, name| Some(s.text(name).map_or_else(|| s.texts(name), |only| vec![only]));
     /// A string, or the first of several.
     FirstText = schema::STRINGS, String, String::new(),
         |s, name| s.text(name).or_else(|| s.texts(name).into_iter().next());

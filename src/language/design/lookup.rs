@@ -18,7 +18,9 @@ impl Design {
     pub(crate) fn set_queues(&mut self, queues: Table<Queue>) {
         self.lookup.queues.clear();
         for (id, queue) in queues.with_ids() {
-            self.lookup.queues.entry(queue.namespace.clone()).or_default().push(id);
+            for name in &queue.namespaces {
+                self.lookup.queues.entry(name.clone()).or_default().push(id);
+            }
         }
         self.queues = queues;
     }
@@ -42,6 +44,11 @@ impl Design {
         namespace: &str,
     ) -> impl Iterator<Item = &'a Queue> + Clone + use<'a> {
         self.lookup.queues.get(namespace).into_iter().flatten().map(|id| &self.queues[*id])
+    }
+
+    /// The namespaces of all queues, in declaration order. Queues can share one.
+    pub(crate) fn queue_namespaces(&self) -> impl Iterator<Item = &String> {
+        self.queues.iter().flat_map(|queue| &queue.namespaces)
     }
 
     pub(crate) fn has_queue_in(&self, namespace: &str) -> bool {

@@ -82,21 +82,23 @@ pub struct Reacher<'a> {
 }
 
 impl Design {
-    /// The `reaches` blocks of all valid queues, then of all valid workloads.
+    /// The `reaches` blocks of all valid queues, once for each namespace, then of all valid
+    /// workloads.
     pub fn reachers(&self) -> impl Iterator<Item = Reacher<'_>> {
-        let queues = self
-            .queues
-            .iter()
-            .filter(|queue| queue.sound)
-            .map(|queue| (&queue.reaches, &queue.at, &queue.name, &queue.namespace, None));
-        let workloads = self
-            .workloads
-            .iter()
-            .filter(|workload| workload.sound)
-            .map(|w| (&w.reaches, &w.at, &w.name, &w.namespace, Some(w)));
-        queues.chain(workloads).filter_map(|(reaches, at, name, namespace, workload)| {
-            Some(Reacher { reaches: reaches.as_ref()?, at, name, namespace, workload })
-        })
+        let mut all = Vec::new();
+        for queue in self.queues.iter().filter(|queue| queue.sound) {
+            let Some(reaches) = &queue.reaches else { continue };
+            for namespace in &queue.namespaces {
+                let (at, name) = (&queue.at, &*queue.name);
+                all.push(Reacher { reaches, at, name, namespace, workload: None });
+            }
+        }
+        for workload in self.workloads.iter().filter(|workload| workload.sound) {
+            let Some(reaches) = &workload.reaches else { continue };
+            let Workload { at, name, namespace, .. } = workload;
+            all.push(Reacher { reaches, at, name, namespace, workload: Some(workload) });
+        }
+        all.into_iter()
     }
 
     /// The `reaches` blocks of the queues in a namespace.

@@ -27,7 +27,7 @@ impl Amount {
 }
 
 shape! {
-    Queue = "queue", "A team's namespace and its resource quota in one or more pools." {
+    Queue = "queue", "A team's resource quota in one or more pools, and its namespaces." {
         filled pools as "pool": Several<Pool>, "Pools that the queue can use. Defaults to the \
             pools of the `quota` blocks, or else to all pools with GPUs.";
         optional gpus: Int, "Nominal GPU quota for all pools together. If the design has only one \
@@ -40,7 +40,9 @@ shape! {
             within `lab`.";
         default borrow: Int = "0", "Maximum number of GPUs that the queue can borrow.", in 0..=MOST;
         derived lend: Int = "gpus", "Maximum number of GPUs that the queue can lend.", in 0..=MOST;
-        derived namespace: Text = "the queue name", "Namespace of the queue's jobs.";
+        #[serde(rename = "namespace", serialize_with = "one_or_more")]
+        derived namespaces as "namespace": OneOrMoreTexts = "the queue name", "Namespace of the \
+            queue's jobs, or several that share the quota. Workloads default to the first.";
         default groups: Texts = "[]", "Groups of the identity provider whose members can use the \
             queue. They replace its groups `QUEUE` and `QUEUE-admins`.";
         default users: Texts = "[]", "Users of the identity provider who can use the queue.";
@@ -79,7 +81,19 @@ shape! {
     }
 }
 
+fn one_or_more<S: serde::Serializer>(names: &[String], serializer: S) -> Result<S::Ok, S::Error> {
+    match names {
+        [only] => only.serialize(serializer),
+        _ => names.serialize(serializer),
+    }
+}
+
 impl Queue {
+    /// The namespace of the workloads and the logins that name none.
+    pub fn default_namespace(&self) -> &str {
+        self.namespaces.first().unwrap_or(&self.name)
+    }
+
     /// The name of the outermost cohort.
     pub(crate) fn root_cohort(&self) -> Option<&str> {
         self.cohort.as_deref()?.split('/').next()
@@ -114,8 +128,8 @@ shape! {
         optional pool: Of<Pool>, "Pool of the workload. Defaults to the first pool of its queue \
             that can run it. If `queue` and `pool` are both unset, a job uses the only queue and \
             a service uses the only pool.";
-        derived namespace: Text = "the queue's namespace, the only one in `cluster.namespaces`, \
-            or the workload name", "Namespace of the workload.";
+        derived namespace: Text = "the queue's first namespace, the only one in \
+            `cluster.namespaces`, or the workload name", "Namespace of the workload.";
         filled image: Image, "Container image.";
         default command: Texts = "[]", "Container command. Kubernetes expands `$(NAME)`, as in \
             `env`.";

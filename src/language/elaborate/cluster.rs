@@ -117,16 +117,16 @@ pub(super) fn leave_namespaces_to_site(design: &mut Design) {
 
     let mut names = Vec::new();
     for queue in design.queues.iter().filter(|queue| queue.at.set("namespace").is_some()) {
-        names.push(queue.namespace.clone());
+        names.extend(queue.namespaces.iter().cloned());
     }
     for workload in design.workloads.iter().filter(|it| it.at.set("namespace").is_some()) {
         // A queue's namespace is the bundle's, unless the queue names it too.
-        if design.queues.iter().all(|queue| queue.namespace != workload.namespace) {
+        if !design.has_queue_in(&workload.namespace) {
             names.push(workload.namespace.clone());
         }
     }
     for name in design.volumes.iter().flat_map(|volume| &volume.namespaces) {
-        let is_declared = design.queues.iter().any(|queue| queue.namespace == *name)
+        let is_declared = design.has_queue_in(name)
             || design.workloads.iter().any(|workload| workload.namespace == *name);
         if !is_declared {
             names.push(name.clone());

@@ -22,6 +22,7 @@ impl Builder<'_, '_> {
         let mut queue = Queue::read(&r.with_derived(&derived));
         queue.pools.extend(default_pools);
         drop_empty_subjects(&mut queue, r);
+        tidy_namespaces(&mut queue, r);
         if queue.sound && !queue.quotas.is_empty() {
             sum_quotas(&mut queue);
         }
@@ -108,7 +109,7 @@ fn derived_fields(
     pool: Option<&Pool>,
 ) -> Vec<(&'static str, &'static str, Value)> {
     let namespace = match (queue, &design.cluster.namespaces[..]) {
-        (Some(id), _) => design.queues[id].namespace.clone(),
+        (Some(id), _) => design.queues[id].default_namespace().to_owned(),
         (None, [only]) => only.clone(),
         (None, _) => r.name(),
     };
@@ -400,4 +401,24 @@ fn drop_empty_subjects(queue: &mut Queue, r: &Reader<'_, '_>) {
             }
         }
     }
+}
+
+/// Leaves the queue with at least one namespace, and with each only once.
+fn tidy_namespaces(queue: &mut Queue, r: &Reader<'_, '_>) {
+    let mut seen = std::collections::BTreeSet::new();
+    queue.namespaces.retain(|name| seen.insert(name.clone()));
+    if !queue.namespaces.is_empty() {
+        return;
+    }
+
+    // An invalid value has its own error.
+    if queue.sound && matches!(r.value("namespace"), Some(Value::List(names)) if names.is_empty()) {
+        let message = format!("queue `{}` has no namespace", queue.name);
+        r.lang.error(
+            crate::support::base::Diagnostic::error("AIC0202", message)
+                .at(queue.at.field("namespace"), "empty list")
+                .help("list at least one namespace, or remove the field to use the queue's name"),
+        );
+    }
+    queue.namespaces.push(queue.name.clone());
 }

@@ -39,6 +39,10 @@ impl Lang<'_> {
                 self.convert_entities(element, value, span)
             }
             Type::List(element) => self.convert_list(element, value, span),
+            Type::OneOrMore(element) => match value {
+                Value::List(_) => self.convert_list(element, value, span),
+                single => self.convert(single, element, span),
+            },
             Type::Ref(_) | Type::Port => self.convert_entity(value, ty, span),
         }
     }

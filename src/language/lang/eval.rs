@@ -169,7 +169,7 @@ impl Lang<'_> {
 
     fn list(&self, elements: &[(bool, Expr)], env: &Env, want: Option<&Type>) -> Value {
         let want = match want {
-            Some(Type::List(element)) => Some(*element),
+            Some(Type::List(element) | Type::OneOrMore(element)) => Some(*element),
             _ => None,
         };
         let (mut out, mut is_broken) = (Vec::new(), false);

@@ -72,7 +72,7 @@ impl Lang<'_> {
     /// Resolves a bare name in a scope.
     pub(super) fn name(&self, name: &Rc<str>, span: Span, env: &Env, want: Option<&Type>) -> Value {
         let element = match want {
-            Some(Type::List(element)) => Some(*element),
+            Some(Type::List(element) | Type::OneOrMore(element)) => Some(*element),
             other => other,
         };
 

@@ -13,7 +13,7 @@ pub(super) fn is_textual(ty: &Type) -> bool {
 
 fn takes_text(ty: &Type) -> bool {
     match ty {
-        Type::List(element) => takes_text(element),
+        Type::List(element) | Type::OneOrMore(element) => takes_text(element),
         _ => is_textual(ty) || matches!(ty, Type::Data | Type::Product("model")),
     }
 }

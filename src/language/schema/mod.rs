@@ -37,6 +37,8 @@ pub enum Type {
     AnyWord,
     /// A list. A single value is also accepted.
     List(&'static Type),
+    /// A single value or a list. An expression that reads the field gets the one that was written.
+    OneOrMore(&'static Type),
     /// An integer or a size in bytes.
     Amount,
     /// A map with user-defined keys.
@@ -76,6 +78,7 @@ impl Type {
             Type::Word(words) => words.join(" | "),
             Type::AnyWord => "word".into(),
             Type::List(element) => format!("[{}]", element.text()),
+            Type::OneOrMore(element) => format!("{0} or [{0}]", element.text()),
             Type::Amount => "Int or Bytes".into(),
             Type::Map(Type::Ip) => "Ip, or one by network".into(),
             Type::Map(element) => format!("Map {}", element.text()),

@@ -257,7 +257,9 @@ impl<'a> Builder<'a> {
             if queue.sound
                 && let Some(reaches) = &queue.reaches
             {
-                self.add_block(Pods::every(&queue.namespace), reaches, Owner::Queue(id));
+                for name in &queue.namespaces {
+                    self.add_block(Pods::every(name), reaches, Owner::Queue(id));
+                }
             }
         }
         for (id, workload) in self.workloads.clone() {

@@ -29,7 +29,7 @@ pub(crate) fn of_field(design: &Design, kind: &str, row: usize, field: &str) -> 
         ("network", "mtu") => Some(Value::Int(design.networks[Id::new(row)].mtu)),
         ("network", "gateway") => design.networks[Id::new(row)].gateway.map(Value::Ip),
         ("pool", "taint") => Some(Value::Bool(design.pools[Id::new(row)].taint)),
-        ("queue", "namespace") => text(&design.queues[Id::new(row)].namespace),
+        ("queue", "namespace") => text(design.queues[Id::new(row)].default_namespace()),
         ("queue", "lend") => {
             let queue = &design.queues[Id::new(row)];
             queue.gpus.and(Some(Value::Int(queue.lend)))

@@ -194,9 +194,11 @@ impl Nodes {
     ) -> BTreeMap<String, DevicePrivileges> {
         let mut all = BTreeMap::<String, DevicePrivileges>::new();
         for queue in &design.queues {
-            let privileges = all.entry(queue.namespace.clone()).or_default();
-            for pool in &queue.pools {
-                privileges.add(DevicePrivileges::of_pool(design, &design.pools[*pool]));
+            for name in &queue.namespaces {
+                let privileges = all.entry(name.clone()).or_default();
+                for pool in &queue.pools {
+                    privileges.add(DevicePrivileges::of_pool(design, &design.pools[*pool]));
+                }
             }
         }
         for (_, pod) in self.final_pods(design, manifests) {

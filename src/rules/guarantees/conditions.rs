@@ -86,12 +86,11 @@ pub fn unknown_pod_range(cx: &Context, promise: &Promise) -> Option<Diagnostic> 
     let is_limited = |name| {
         flows.isolation(name).is_some_and(|isolation| isolation.egress == Isolated::Namespace)
     };
-    let has_internet = cx
-        .queues()
-        .any(|(_, queue)| is_limited(&queue.namespace) && design.is_open(&queue.namespace))
-        || cx
-            .workloads()
-            .any(|(_, workload, _)| flows.limits_egress(workload) && design.has_internet(workload));
+    let has_internet =
+        design.queue_namespaces().any(|name| is_limited(name.as_str()) && design.is_open(name))
+            || cx.workloads().any(|(_, workload, _)| {
+                flows.limits_egress(workload) && design.has_internet(workload)
+            });
 
     has_internet.then(|| {
         let message = "pods with internet access can also connect to pods in other namespaces";
@@ -107,7 +106,7 @@ pub fn unknown_pod_range(cx: &Context, promise: &Promise) -> Option<Diagnostic> 
 }
 
 pub fn unselected_pods(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
-    let namespace = &promise.queue?.namespace;
+    let namespace = promise.queue.and(Some(promise.namespace))?;
     if !cx.design.cluster.has_namespace(namespace) {
         return None;
     }
@@ -195,7 +194,7 @@ pub fn ignored_resource(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
 
 pub fn foreign_namespace(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
     let queue = promise.queue?;
-    if !cx.design.is_foreign_namespace(&queue.namespace) {
+    if !cx.design.is_foreign_namespace(promise.namespace) {
         return None;
     }
 
@@ -204,7 +203,7 @@ pub fn foreign_namespace(cx: &Context, promise: &Promise) -> Option<Diagnostic> 
     let message = format!(
         "no admission policy limits the users of queue `{}`, because namespace `{}` exists \
         already or belongs to an add-on",
-        queue.name, queue.namespace
+        queue.name, promise.namespace
     );
     let found = WEAKENED
         .diagnostic(message)
@@ -233,13 +232,13 @@ pub fn privileged_level(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
 pub fn looser_queue(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
     let queue = promise.queue?;
     let limit = queue.time_limit?.whole();
-    let mut neighbors = cx.design.queues_in(&queue.namespace);
+    let mut neighbors = cx.design.queues_in(promise.namespace);
     let looser = neighbors.find(|other| other.time_limit.is_none_or(|it| it.whole() > limit))?;
 
     let message = format!(
         "users can exceed the `time_limit` of queue `{}`, because it shares namespace `{}` with \
         queue `{}`",
-        queue.name, queue.namespace, looser.name
+        queue.name, promise.namespace, looser.name
     );
     Some(
         WEAKENED

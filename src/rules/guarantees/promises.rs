@@ -52,9 +52,9 @@ impl<'a> Promise<'a> {
         }
     }
 
-    fn of_queue(queue: &'a Queue, field: &str, at: Span) -> Self {
+    fn of_queue(queue: &'a Queue, namespace: &'a str, field: &str, at: Span) -> Self {
         Self {
-            namespace: &queue.namespace,
+            namespace,
             queue: Some(queue),
             ..Self::new(field, &format!("queue `{}`", queue.name), at)
         }
@@ -135,15 +135,13 @@ pub fn time_limit<'a>(cx: &Context<'a>) -> Vec<Promise<'a>> {
     of_queues(cx, &["time_limit"])
 }
 
-/// One promise for each queue that states one of the fields.
+/// One promise for each namespace of each queue that states one of the fields.
 fn of_queues<'a>(cx: &Context<'a>, fields: &[&str]) -> Vec<Promise<'a>> {
     let mut all = Vec::new();
     for (_, queue) in cx.queues() {
-        all.extend(
-            fields
-                .iter()
-                .find_map(|field| Some(Promise::of_queue(queue, field, queue.at.set(field)?))),
-        );
+        let stated = fields.iter().find_map(|field| Some((field, queue.at.set(field)?)));
+        let Some((field, at)) = stated else { continue };
+        all.extend(queue.namespaces.iter().map(|name| Promise::of_queue(queue, name, field, at)));
     }
     all
 }
@@ -164,8 +162,12 @@ pub fn members<'a>(cx: &Context<'a>) -> Vec<Promise<'a>> {
         else {
             continue;
         };
-        let failure = format!("the members of queue `{}` can start privileged pods", queue.name);
-        all.push(Promise { failure, ..Promise::of_queue(queue, "users", at) });
+        for namespace in &queue.namespaces {
+            all.push(Promise {
+                failure: format!("the members of queue `{}` can start privileged pods", queue.name),
+                ..Promise::of_queue(queue, namespace, "users", at)
+            });
+        }
     }
     all
 }
@@ -220,22 +222,19 @@ pub fn weights<'a>(cx: &Context<'a>) -> Vec<Promise<'a>> {
 
 /// One promise for each `read_only_many` volume and each namespace in which users can mount it.
 pub fn read_only_volumes<'a>(cx: &Context<'a>) -> Vec<Promise<'a>> {
-    if !cx.design.has_read_only_volumes() {
+    if !cx.design.has_read_only_volumes() || !cx.design.restricts_users() {
         return Vec::new();
     }
 
-    let (mut all, mut namespaces) = (Vec::new(), BTreeSet::new());
+    let (mut all, mut seen) = (Vec::new(), BTreeSet::new());
     for (_, queue) in cx.queues() {
-        if !cx.design.restricts_users() || !namespaces.insert(&queue.namespace) {
-            continue;
-        }
-
-        for volume in cx.design.claims_in(&queue.namespace) {
-            if volume.access == Access::ReadOnlyMany {
+        for namespace in queue.namespaces.iter().filter(|name| seen.insert(*name)) {
+            let claims = cx.design.claims_in(namespace);
+            for volume in claims.filter(|volume| volume.access == Access::ReadOnlyMany) {
                 all.push(Promise {
                     failure: format!("users can write to the read-only volume `{}`", volume.name),
                     volume: Some(volume),
-                    ..Promise::of_queue(queue, "access", volume.at.field("access"))
+                    ..Promise::of_queue(queue, namespace, "access", volume.at.field("access"))
                 });
             }
         }

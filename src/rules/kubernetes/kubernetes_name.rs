@@ -33,17 +33,19 @@ fn check(cx: &Context, report: &mut Report) {
 
 /// A queue's name selects the namespace and the groups that get its rights.
 fn check_queue(design: &Design, queue: &Queue, queues: &BTreeSet<&str>) -> Option<Diagnostic> {
-    let Queue { name, namespace, .. } = queue;
-    let is_system = namespace.starts_with("kube-")
-        || namespace.ends_with("-system")
-        || [design.cluster.monitoring(), GATEWAYS].contains(&&**namespace)
-        || ["gpu-operator", "network-operator", "cert-manager", "rook-ceph"]
-            .contains(&&**namespace);
-    let (message, help) = match name
-        .strip_suffix("-admins")
-        .filter(|prefix| queues.contains(prefix))
-    {
-        _ if is_system => (
+    let name = &queue.name;
+    let is_system = |namespace: &&String| {
+        namespace.starts_with("kube-")
+            || namespace.ends_with("-system")
+            || [design.cluster.monitoring(), GATEWAYS].contains(&namespace.as_str())
+            || ["gpu-operator", "network-operator", "cert-manager", "rook-ceph"]
+                .contains(&namespace.as_str())
+    };
+    let system = queue.namespaces.iter().find(is_system);
+    let administered = name.strip_suffix("-admins").filter(|prefix| queues.contains(prefix));
+
+    let (message, help) = match administered {
+        _ if let Some(namespace) = system => (
             format!("the users of queue `{name}` get rights in the system namespace `{namespace}`"),
             "rename the queue, or set its `namespace`",
         ),
@@ -161,7 +163,8 @@ fn duplicate_host(name: &str, first: &Host, host: &Host) -> Diagnostic {
 fn namespaces(design: &Design) -> impl Iterator<Item = (&str, &Origin)> {
     let queues = design.queues.iter().filter(|queue| queue.sound);
     let workloads = design.workloads.iter().filter(|workload| workload.sound);
-    let of_queues = queues.map(|queue| (queue.namespace.as_str(), &queue.at));
+    let of_queues =
+        queues.flat_map(|queue| queue.namespaces.iter().map(|name| (name.as_str(), &queue.at)));
     let of_volumes = design
         .volumes
         .iter()

@@ -28,8 +28,7 @@ fn check(cx: &Context, report: &mut Report) {
             continue;
         }
 
-        let mut queues = design.queues.iter();
-        let queue = queues.find(|queue| queue.namespace == workload.namespace);
+        let queue = design.queues_in(&workload.namespace).next();
         if let Some((queue, private)) = queue.zip(first_private(design, workload)) {
             report.push(shared(design, workload, queue, private));
         }

@@ -24,6 +24,7 @@ fn check(cx: &Context, report: &mut Report) {
     let cluster = &cx.design.cluster;
     for (_, queue) in cx.queues() {
         report.extend(reserved_name(cx, queue));
+        report.extend(unshared_quota(cx, queue));
 
         let found = QUEUE_SETTINGS.iter().filter(|row| row.applies(cx, queue));
         report.extend(
@@ -48,6 +49,26 @@ fn reserved_name(cx: &Context, queue: &Queue) -> Option<Diagnostic> {
             .at(cluster.at.field("scheduler"), format!("scheduler = {scheduler}"))
             .help("rename the queue")
     })
+}
+
+/// Without a scheduler's queue, each namespace would get the whole quota.
+fn unshared_quota(cx: &Context, queue: &Queue) -> Option<Diagnostic> {
+    let (cluster, count) = (&cx.design.cluster, queue.namespaces.len());
+    if cluster.scheduler != Kube || count < 2 {
+        return None;
+    }
+
+    let message = format!(
+        "scheduler `kube` cannot share the quota of queue `{}` among {count} namespaces",
+        queue.name
+    );
+    Some(
+        RULE.diagnostic(message)
+            .at(queue.at.field("namespace"), "listed here")
+            .at(cluster.at.field("scheduler"), "scheduler = kube")
+            .why("its quota is a ResourceQuota, which covers one namespace")
+            .help("set `scheduler = kueue`, or declare one queue for each namespace"),
+    )
 }
 
 /// A setting that some schedulers cannot apply. docs/reference/schedulers.md lists what they all

@@ -107,7 +107,7 @@ impl<'a> Selection<'a> {
         });
         let mut namespaces = set_of(visible.map(|(identity, _)| identity.namespace));
         let mut tenants = set_of(c.design.workloads.iter().map(|workload| &*workload.namespace));
-        tenants.extend(c.design.queues.iter().map(|queue| &*queue.namespace));
+        tenants.extend(c.design.queue_namespaces().map(String::as_str));
         namespaces.extend(with_capabilities(c));
         if namespaces.remove("") {
             namespaces.extend(&tenants);

@@ -96,7 +96,7 @@ fn operator_namespaces(releases: &[Release], names: &[&str]) -> Vec<String> {
 }
 
 fn tenant_namespaces(design: &Design) -> Vec<String> {
-    let queues = design.queues.iter().map(|q| &q.namespace);
+    let queues = design.queue_namespaces();
     let all: BTreeSet<&String> =
         queues.chain(design.workloads.iter().map(|w| &w.namespace)).into_set();
     all.into_iter().cloned().collect()

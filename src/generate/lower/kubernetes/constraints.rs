@@ -90,14 +90,16 @@ pub(crate) fn grants(c: &Compilation) -> Vec<Grant<'_>> {
     let mut all = Vec::new();
     for queue in c.design.queues.iter().filter(|queue| has_account(c, queue)) {
         let devices = DevicePrivileges { locks_memory: true, ..Default::default() };
-        all.push(Grant {
-            namespace: queue.namespace.clone(),
-            account: RDMA.into(),
-            is_generated: true,
-            privileges: Privileges { devices, ..Default::default() },
-            at: &queue.at,
-            name: RDMA.into(),
-        });
+        for namespace in &queue.namespaces {
+            all.push(Grant {
+                namespace: namespace.clone(),
+                account: RDMA.into(),
+                is_generated: true,
+                privileges: Privileges { devices, ..Default::default() },
+                at: &queue.at,
+                name: RDMA.into(),
+            });
+        }
     }
 
     for (workload, pod) in c.nodes.final_pods(&c.design, &c.manifests) {

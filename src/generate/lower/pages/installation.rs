@@ -140,7 +140,7 @@ fn unchecked_access(design: &crate::language::design::Design) -> Vec<String> {
 
     let servers = design.storages.iter().filter(|it| it.file_server().is_some());
     let named = servers.filter(|it| it.address().is_none()).map(|it| format!("`{}`", it.name));
-    let namespaces = design.queues.iter().map(|queue| &queue.namespace);
+    let namespaces = design.queue_namespaces();
     let existing =
         namespaces.filter(|it| design.cluster.has_namespace(it)).map(|it| format!("`{it}`"));
 

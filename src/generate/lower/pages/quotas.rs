@@ -28,9 +28,9 @@ pub(super) fn table(page: &Page) -> String {
     let names_namespaces = queues.len() <= 8;
     for view in &queues {
         let queue = view.queue;
-        let namespace = match &queue.namespace {
-            name if *name == queue.name => String::new(),
-            name if names_namespaces => code(name),
+        let namespace = match &queue.namespaces[..] {
+            [name] if *name == queue.name => String::new(),
+            names if names_namespaces => some_of(&codes(names)),
             _ => "see its link".into(),
         };
         let mut cells = vec![namespace, codes(&queue.cohort).concat()];
@@ -143,8 +143,14 @@ pub(super) fn others(c: &Compilation, settings: &Settings, id: QueueId) -> Vec<S
         }
     }
 
-    let limits = settings.added_limits.get(&c.design.queues[id].namespace);
-    texts.extend(limits.into_iter().flatten().map(limit_text));
+    // The namespaces of a list often have the same limits.
+    let namespaces = c.design.queues[id].namespaces.iter();
+    for limit in namespaces.filter_map(|name| settings.added_limits.get(name)).flatten() {
+        let text = limit_text(limit);
+        if !texts.contains(&text) {
+            texts.push(text);
+        }
+    }
     texts
 }
 

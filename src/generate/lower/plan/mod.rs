@@ -287,6 +287,8 @@ struct Queue<'a> {
     lend: i64,
     cohort: Option<&'a str>,
     namespace: &'a str,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    other_namespaces: &'a [String],
 }
 
 #[derive(Serialize)]
@@ -507,7 +509,8 @@ fn queue<'a>(d: &'a Design, q: &'a design::Queue) -> Queue<'a> {
         borrow: q.borrow,
         lend: q.lend,
         cohort: q.cohort.as_deref(),
-        namespace: &q.namespace,
+        namespace: q.default_namespace(),
+        other_namespaces: q.namespaces.get(1..).unwrap_or_default(),
     }
 }
 

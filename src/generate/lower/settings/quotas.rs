@@ -80,8 +80,8 @@ pub(super) fn of_queues(
 
     c.design.queues.map(|queue| {
         let is_scheduled = kind != "ResourceQuota";
-        let id =
-            if is_scheduled { [kind, "", &queue.name] } else { [kind, &queue.namespace, "gpus"] };
+        let namespace = queue.default_namespace();
+        let id = if is_scheduled { [kind, "", &queue.name] } else { [kind, namespace, "gpus"] };
         let id = id.map(str::to_owned);
 
         // The generated quota of a namespace also covers the pods of other queues, and of none.

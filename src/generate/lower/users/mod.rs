@@ -33,7 +33,7 @@ pub(super) fn lower(c: &Compilation, artifacts: &mut Artifacts) {
         }
     }
     for queue in d.queues.iter() {
-        let _ = writeln!(settings, "queue:{} {}", queue.name, queue.namespace);
+        let _ = writeln!(settings, "queue:{} {}", queue.name, queue.default_namespace());
     }
     artifacts.text("users/login.txt", settings);
     artifacts.text("users/login.sh", include_str!("login.sh"));

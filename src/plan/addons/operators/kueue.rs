@@ -275,13 +275,8 @@ fn managed_namespaces(c: &Context) -> Value {
     let names = Vec::from_iter(c.nodes.admission.namespaces.keys());
     let declared =
         design.workloads.iter().filter(|workload| workload.word() != WorkloadWord::Manifest);
-    let own_namespaces = set_of(
-        design
-            .queues
-            .iter()
-            .map(|queue| &queue.namespace)
-            .chain(declared.map(|workload| &workload.namespace)),
-    );
+    let own_namespaces =
+        set_of(design.queue_namespaces().chain(declared.map(|workload| &workload.namespace)));
 
     match namespace_label(design) {
         Some(key)

@@ -24,9 +24,11 @@ pub struct Namespace {
 pub fn all(design: &Design, manifests: &[Manifest], nodes: &Nodes) -> BTreeMap<String, Namespace> {
     let mut out: BTreeMap<String, Namespace> = BTreeMap::new();
     for (id, queue) in design.queues.with_ids() {
-        let namespace = out.entry(queue.namespace.clone()).or_default();
-        namespace.queues.insert(id);
-        namespace.default.get_or_insert(id);
+        for name in &queue.namespaces {
+            let namespace = out.entry(name.clone()).or_default();
+            namespace.queues.insert(id);
+            namespace.default.get_or_insert(id);
+        }
     }
     if out.is_empty() {
         return out;

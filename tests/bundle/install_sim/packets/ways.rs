@@ -270,7 +270,8 @@ fn gateway_end(Route { gateway, .. }: &Route) -> Endpoint {
 
 fn may_call(d: &Design, workload: &Workload, other: &Workload, port: &ServedPort) -> bool {
     let mut named = d.reaches_of(workload).flat_map(|reach| &reach.workloads);
-    let is_outside_queues = d.queues.iter().all(|queue| queue.namespace != workload.namespace);
+    let is_outside_queues =
+        d.queues.iter().all(|queue| !queue.namespaces.contains(&workload.namespace));
     let is_exposed = other.all_ports().iter().any(|(_, port)| port.expose.is_some());
     named.any(|id| d.workloads[*id].name == other.name)
         || port.namespaces.contains(&workload.namespace)

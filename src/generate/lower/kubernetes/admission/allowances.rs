@@ -144,10 +144,12 @@ fn add_declarations<'a>(input: &Input<'a>, namespaces: &mut BTreeMap<String, Con
 
     if design.restricts_users() {
         for queue in design.queues.iter() {
-            let Some(contents) = namespaces.get_mut(&queue.namespace) else { continue };
-            contents.queues.push(queue);
-            if super::members::adopts_all_pods(input, &queue.namespace) {
-                contents.allowances.add("schedulerName", "default-scheduler");
+            for name in &queue.namespaces {
+                let Some(contents) = namespaces.get_mut(name) else { continue };
+                contents.queues.push(queue);
+                if super::members::adopts_all_pods(input, name) {
+                    contents.allowances.add("schedulerName", "default-scheduler");
+                }
             }
         }
 

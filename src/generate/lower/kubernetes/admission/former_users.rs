@@ -91,7 +91,7 @@ fn jobs_outside_queues(design: &Design) -> MatchResources {
         });
     }
 
-    let namespaces = set_of(design.queues.iter().map(|queue| &*queue.namespace));
+    let namespaces = set_of(design.queue_namespaces().map(String::as_str));
     let selector = (!namespaces.is_empty()).then(|| LabelSelector {
         match_expressions: Some(vec![LabelSelectorRequirement {
             key: "kubernetes.io/metadata.name".into(),

@@ -15,7 +15,7 @@ use super::{Input, validation};
 use crate::generate::lower::Artifacts;
 use crate::generate::lower::kubernetes::namespaces::is_tenant_only;
 use crate::k8s::manifests::references;
-use crate::language::design::{Addition, Design};
+use crate::language::design::{Addition, Design, Queue};
 use crate::plan::objects::kinds::labelled;
 
 const NAME: &str = "aic-user-secrets";
@@ -40,10 +40,8 @@ pub(in crate::generate::lower) fn are_allowed(input: &Input, namespace: &str) ->
 
 pub(super) fn lower(input: &Input, artifacts: &mut Artifacts) {
     let design = input.design();
-    let Some(queue) = design.queues.iter().find(|queue| are_allowed(input, &queue.namespace))
-    else {
-        return;
-    };
+    let has_secrets = |queue: &&Queue| queue.namespaces.iter().any(|name| are_allowed(input, name));
+    let Some(queue) = design.queues.iter().find(has_secrets) else { return };
 
     let mut validations = vec![
         validation(

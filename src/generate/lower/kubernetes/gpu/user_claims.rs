@@ -53,10 +53,10 @@ impl<'a> UserClaim<'a> {
         Some(Self { name, pool: id, claim })
     }
 
-    pub fn document(&self, input: &Input, queue: &Queue) -> Document {
+    pub fn document(&self, input: &Input, queue: &Queue, namespace: &str) -> Document {
         let design = input.design();
         let object = template(devices(design, &design.pools[self.pool], &self.claim));
-        input.maker.namespaced(&queue.at, &queue.namespace, &self.name, object)
+        input.maker.namespaced(&queue.at, namespace, &self.name, object)
     }
 }
 
@@ -64,9 +64,12 @@ pub(super) fn lower(input: &Input, artifacts: &mut Artifacts) {
     let mut written = BTreeSet::new();
     let mut documents = Vec::new();
     for queue in input.design().queues.iter() {
-        for claim in UserClaim::all(input.design(), queue) {
-            if written.insert((&queue.namespace, claim.name.clone())) {
-                documents.push(claim.document(input, queue));
+        let claims = UserClaim::all(input.design(), queue);
+        for namespace in &queue.namespaces {
+            for claim in &claims {
+                if written.insert((namespace, claim.name.clone())) {
+                    documents.push(claim.document(input, queue, namespace));
+                }
             }
         }
     }

@@ -23,28 +23,49 @@ pub(super) fn by_namespace<'a>(input: &Input<'a>) -> BTreeMap<&'a str, Vec<Docum
     }
 
     for (queue, controllers) in design.queues.iter().zip(&controllers(input)) {
-        all.entry(&*queue.namespace).or_default().extend(queue_rbac(input, queue, controllers));
+        for namespace in &queue.namespaces {
+            let objects = queue_rbac(input, queue, namespace, controllers);
+            all.entry(&**namespace).or_default().extend(objects);
+        }
     }
     all
 }
 
 /// The user and admin Roles of a queue, bound to the groups `<queue>` and `<queue>-admins`.
-fn queue_rbac(input: &Input, queue: &Queue, controllers: &[Controller]) -> Vec<Document> {
+fn queue_rbac(
+    input: &Input,
+    queue: &Queue,
+    namespace: &str,
+    controllers: &[Controller],
+) -> Vec<Document> {
+    let role = |name: &str, rules: Vec<PolicyRule>, reason: &'static str| {
+        let object = Role { rules: Some(rules), ..Default::default() };
+        input.maker.namespaced(&queue.at, namespace, name, object).because("/rules", reason)
+    };
+    let binding = |role: &str, subjects: Vec<Subject>| {
+        let (role_ref, subjects) = (role_ref(role), non_empty(subjects));
+        let object = RoleBinding { role_ref, subjects, ..Default::default() };
+        let document = input.maker.namespaced(&queue.at, namespace, role, object);
+        document.because("/subjects", "This group must exist in your identity provider.")
+    };
+
     let (user, admin) = (format!("{}-user", queue.name), format!("{}-admin", queue.name));
     let access = SchedulerAccess::of(input.design().cluster.scheduler);
-    let users = user_rules(input, queue, controllers, &access);
+    let users = user_rules(input, namespace, controllers, &access);
     let admins = admin_rules(&users, &access);
     vec![
-        role(input, queue, &user, users).because(
-            "/rules",
+        role(
+            &user,
+            users,
             "Users cannot create pods directly. They must submit jobs through the queue.",
         ),
-        role(input, queue, &admin, admins).because(
-            "/rules",
+        role(
+            &admin,
+            admins,
             "Admins can also suspend and resume jobs, delete pods and manage Secrets.",
         ),
-        binding(input, queue, &user, members(input, queue)),
-        binding(input, queue, &admin, default_groups(input, queue, &format!("{admin}s"))),
+        binding(&user, members(input, queue)),
+        binding(&admin, default_groups(input, queue, &format!("{admin}s"))),
     ]
 }
 
@@ -79,7 +100,7 @@ fn rule(group: &str, resources: &[&str], verbs: &[&str]) -> PolicyRule {
 
 fn user_rules(
     input: &Input,
-    queue: &Queue,
+    namespace: &str,
     controllers: &[Controller],
     access: &SchedulerAccess,
 ) -> Vec<PolicyRule> {
@@ -99,7 +120,7 @@ fn user_rules(
     if controllers.contains(&Controller::TrainJob) {
         rules.push(rule(Controller::TrainJob.group(), &["trainingruntimes"], ALL));
     }
-    if secrets::are_allowed(input, &queue.namespace) {
+    if secrets::are_allowed(input, namespace) {
         rules.push(rule("", &["secrets"], &["create"]));
     }
     rules.extend(input.design().cluster.login.iter().map(|_| rule("", &["resourcequotas"], READ)));
@@ -123,24 +144,6 @@ fn admin_rules(users: &[PolicyRule], access: &SchedulerAccess) -> Vec<PolicyRule
         rule("", &["secrets", "persistentvolumeclaims"], ALL),
     ];
     users.iter().cloned().chain(more).collect()
-}
-
-fn role(input: &Input, queue: &Queue, name: &str, rules: Vec<PolicyRule>) -> Document {
-    let object = Role { rules: Some(rules), ..Default::default() };
-    input.maker.namespaced(&queue.at, &queue.namespace, name, object)
-}
-
-/// Binds a Role to its users.
-fn binding(input: &Input, queue: &Queue, role: &str, subjects: Vec<Subject>) -> Document {
-    let object = RoleBinding {
-        role_ref: role_ref(role),
-        subjects: non_empty(subjects),
-        ..Default::default()
-    };
-    input
-        .maker
-        .namespaced(&queue.at, &queue.namespace, role, object)
-        .because("/subjects", "This group must exist in your identity provider.")
 }
 
 fn role_ref(role: &str) -> RoleRef {

@@ -18,6 +18,7 @@ use crate::language::design::schedulers::Membership;
 use crate::language::design::{Addition, Queue, QueueId, Route, Scheduler, Workload, WorkloadKind};
 use crate::plan::nodes::resources::format_bytes;
 use crate::support::base::compact::set_of;
+use crate::support::base::names::list_of;
 
 /// The path and the text of each guide.
 pub(super) fn pages(c: &Compilation, settings: &Settings) -> Vec<(String, String)> {
@@ -54,7 +55,11 @@ fn page(
     exposed: &[(Route, String)],
 ) -> String {
     let queue = &c.design.queues[id];
-    let Queue { name, namespace, .. } = queue;
+    let (name, namespace) = (&queue.name, queue.default_namespace());
+    let others = match queue.namespaces.get(1..).unwrap_or_default() {
+        [] => String::new(),
+        names => format!(" Its quota also covers {}.", list_of(&codes(names), "and")),
+    };
     let login = match c.design.cluster.issuer() {
         Some(_) => format!(
             "Install [kubelogin](https://github.com/int128/kubelogin). Your administrator creates \
@@ -68,7 +73,8 @@ fn page(
         ),
     };
     let mut out = format!(
-        "# Queue `{name}`\n\nYour jobs run in namespace `{namespace}`.\n\n## Log in\n\n{login}\n\n\
+        "# Queue `{name}`\n\nYour jobs run in namespace `{namespace}`.{others}\n\n\
+        ## Log in\n\n{login}\n\n\
         ```sh\nexport KUBECONFIG=$PWD/{name}.kubeconfig\nkubectl auth whoami\n```\n\n\
         ## Quota\n\n{gpus}{}",
         limits(c, settings, id)
@@ -156,7 +162,7 @@ fn pool_selectors(c: &Compilation, id: QueueId) -> String {
 }
 
 fn own_secrets(c: &Compilation, queue: &Queue) -> String {
-    if !secrets::are_allowed(&Input::new(c), &queue.namespace) {
+    if !secrets::are_allowed(&Input::new(c), queue.default_namespace()) {
         return String::new();
     }
 
@@ -233,7 +239,7 @@ fn exposed(c: &Compilation) -> Vec<(Route<'_>, String)> {
 
 /// The exposed ports that the queue's pods can call.
 fn services(c: &Compilation, queue: &Queue, exposed: &[(Route, String)]) -> String {
-    let egress = c.flows().leaving_namespace(&queue.namespace);
+    let egress = c.flows().leaving_namespace(queue.default_namespace());
     let open =
         exposed.iter().filter(|(route, _)| c.flows().can_use_route(&c.design, &egress, route));
     let out = String::from_iter(open.map(|(_, line)| line.as_str()));
