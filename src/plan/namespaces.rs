@@ -45,13 +45,17 @@ pub(crate) type Owners<'a> = BTreeMap<&'a str, Namespace<'a>>;
 impl Owner {
     fn restrictions(self, design: &Design, name: &str) -> Restrictions {
         // Allow rules add up, so they could open what the owner of a namespace has closed.
-        let is_left_to_owner = design.cluster.has_namespace(name) && design.cluster.login.is_none();
+        let keeps_policies = design.cluster.has_namespace(name) && design.cluster.login.is_none();
         let adds = |addition| match self {
-            Self::Queue if !is_left_to_owner => design.adds_to_queues(addition),
+            Self::Queue if !keeps_policies => design.adds_to_queues(addition),
             _ => design.adds(addition),
         };
 
         let (is_isolated, has_quota) = match self {
+            // In an existing namespace, the policies select only the pods of the workloads.
+            Self::Queue if design.is_left_to_owner(name) => {
+                (design.workloads.iter().any(|workload| workload.namespace == name), true)
+            }
             Self::Queue => (true, true),
             Self::Workload => (true, false),
             Self::Volume => (false, false),

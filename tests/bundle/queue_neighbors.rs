@@ -176,3 +176,61 @@ fn a_single_namespace_is_still_read_as_a_string() {
     );
     assert!(all_of(&build_bundle(&checked(&files)), "Job").contains(&"vision-two/second".into()));
 }
+
+const LAYER: &str = r#"use std
+cluster research { kubernetes = "1.36", scheduler = kueue }
+host node[2] : server_2u { gpu = l40s, gpus = 2 }
+pool gpus { hosts = node }
+queue everyone { gpus = 4, namespace = "vision" }
+"#;
+
+/// The kinds of the objects that are in the namespace `vision`, or that select it.
+fn kinds_for_vision(files: &StringMap) -> Vec<String> {
+    let bundle = build_bundle(&checked(files));
+    let mut kinds = std::collections::BTreeSet::new();
+    for path in bundle.keys().filter(|it| it.starts_with("kubernetes/") && it.ends_with(".yaml")) {
+        for object in documents(&bundle, path) {
+            if object.to_string().contains("vision") {
+                kinds.extend(object["kind"].as_str().map(str::to_owned));
+            }
+        }
+    }
+    Vec::from_iter(kinds)
+}
+
+#[test]
+fn a_queue_without_roles_adds_only_its_schedulers_objects_to_an_existing_namespace() {
+    for (scheduler, kinds) in [
+        ("kueue", &["ClusterQueue", "LocalQueue"][..]),
+        ("volcano", &[]),
+        ("kai", &[]),
+        ("kube", &["ResourceQuota"]),
+    ] {
+        let files = with_edits(&project(LAYER), &[("kueue", scheduler)]);
+        assert_eq!(kinds_for_vision(&files), kinds, "{scheduler}");
+
+        let page = build_file(&checked(&files), "README.md");
+        assert_eq!(page.contains("can be bypassed in `vision`"), scheduler != "kube", "{page}");
+        assert_eq!(finding(&files, "AIC1115").is_some(), scheduler == "kube");
+    }
+
+    let bundle = build_bundle(&checked(&project(LAYER)));
+    assert_eq!(all_of(&bundle, "LocalQueue"), ["vision/everyone"]);
+}
+
+#[test]
+fn whoever_gets_a_role_stays_under_the_quota() {
+    let files = with_edits(&project(LAYER), &[("scheduler", "extras = [users], scheduler")]);
+    assert!(kinds_for_vision(&files).contains(&"ValidatingAdmissionPolicy".into()));
+    assert!(!build_file(&checked(&files), "README.md").contains("can be bypassed"));
+}
+
+#[test]
+fn the_quota_on_claims_comes_only_with_roles() {
+    let without_roles =
+        with_edits(&with_job("args = []"), &[("dns =", "extras = [limits], dns =")]);
+    for (files, has_quota) in [(with_job("args = []"), true), (without_roles, false)] {
+        let quotas = all_of(&build_bundle(&checked(&files)), "ResourceQuota");
+        assert_eq!(quotas.contains(&"students/claims".into()), has_quota);
+    }
+}

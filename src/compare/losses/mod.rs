@@ -18,6 +18,8 @@ mod flows;
 mod grants;
 mod hosts;
 mod installer;
+#[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI reviews"))]
+mod limits;
 mod local_data;
 mod loss;
 mod metrics;

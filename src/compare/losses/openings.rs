@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::facts::Facts;
 use super::world::{self, Object, World, text};
-use super::{access, privileges, routes, services};
+use super::{access, limits, privileges, routes, services};
 use crate::compare::differences::subject::Setting;
 use crate::compare::differences::tables;
 use crate::compare::impact::install_plan::added_effects;
@@ -52,6 +52,7 @@ pub fn of_objects(worlds: &[World; 2]) -> Vec<String> {
     lines.extend(after.gained_since(&before));
     lines.extend(of_extras(worlds.each_ref().map(|world| world.plan)));
     lines.extend(of_namespaces(worlds));
+    lines.extend(limits::removed(worlds));
     lines.extend(privileges::gained(worlds));
     lines
 }

@@ -35,7 +35,9 @@ pub(crate) fn use_queue_template(c: &Compilation, id: WorkloadId, job: &mut Vec<
     let Some(queue) = workload.queue.map(|id| &c.design.queues[id]) else { return };
 
     let namespace = &workload.namespace;
-    if !queue.namespaces.contains(namespace) {
+    if !queue.namespaces.contains(namespace)
+        || !kubernetes::gpu::user_claims::has_templates(&c.design, namespace)
+    {
         return;
     }
 

@@ -496,11 +496,22 @@ impl Cluster {
 }
 
 impl Design {
+    /// Whether a queue is a guest in the namespace, and adds only its scheduler's objects. The
+    /// design does not know what else runs there, and lets nobody in who needs a restriction.
+    pub(crate) fn is_left_to_owner(&self, name: &str) -> bool {
+        self.cluster.has_namespace(name) && !self.has_users()
+    }
+
     /// Whether the bundle may subject all pods of a queue's namespace to the quota. Everybody
     /// shares the built-in namespaces of an existing cluster.
     pub(crate) fn may_limit_namespace(&self, name: &str) -> bool {
         let is_built_in = name == "default" || name.starts_with("kube-");
-        !self.cluster.has_namespace(name) || !is_built_in
+        if is_built_in && self.cluster.has_namespace(name) {
+            return false;
+        }
+
+        // Without a scheduler, the queue is nothing but the ResourceQuota.
+        !self.is_left_to_owner(name) || self.cluster.scheduler == super::Scheduler::Kube
     }
 
     /// Whether a namespace exists already or may belong to an add-on, so that the bundle does not

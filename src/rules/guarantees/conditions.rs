@@ -9,7 +9,7 @@ use crate::k8s::manifests::selectors::selects;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::shutdown::PRE_STOP;
 use crate::language::design::{
-    Access, Capability, Component, Engine, GatewayController, PodSecurity, Suggest as _,
+    Access, Capability, Component, Engine, GatewayController, PodSecurity, Scheduler, Suggest as _,
 };
 use crate::plan::addons::operators::{kueue, prometheus};
 use crate::plan::flows::Isolated;
@@ -124,7 +124,11 @@ pub fn unselected_pods(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
 pub fn unlimited_namespace(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
     let namespace = promise.namespace;
     let mut queues = cx.of_kind(&[kinds::LOCAL_QUEUE]);
-    if cx.design.may_limit_namespace(namespace)
+    // A guest promises a quota only for the jobs that name it, and the first page says so.
+    let is_guest =
+        cx.design.is_left_to_owner(namespace) && cx.design.cluster.scheduler != Scheduler::Kube;
+    if is_guest
+        || cx.design.may_limit_namespace(namespace)
         || queues.any(|queue| queue.name == "default" && queue.home == namespace)
     {
         return None;

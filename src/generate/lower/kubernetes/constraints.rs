@@ -90,7 +90,7 @@ pub(crate) fn grants(c: &Compilation) -> Vec<Grant<'_>> {
     let mut all = Vec::new();
     for queue in c.design.queues.iter().filter(|queue| has_account(c, queue)) {
         let devices = DevicePrivileges { locks_memory: true, ..Default::default() };
-        for namespace in &queue.namespaces {
+        for namespace in queue.namespaces.iter().filter(|name| !c.design.is_left_to_owner(name)) {
             all.push(Grant {
                 namespace: namespace.clone(),
                 account: RDMA.into(),

@@ -202,7 +202,11 @@ type Framework = (&'static str, &'static str);
 /// The Kueue integrations that the design's workloads need.
 fn frameworks(c: &Context) -> Vec<Framework> {
     let mut out = vec![("batch/job", "BatchJob")];
-    if !c.nodes.queues_only_jobs(c.design) {
+    // The webhook for pods would make the neighbors in an existing namespace depend on Kueue.
+    let namespaces = &c.nodes.admission.namespaces;
+    let is_only_guest =
+        !namespaces.is_empty() && namespaces.keys().all(|name| c.design.is_left_to_owner(name));
+    if !is_only_guest && !c.nodes.queues_only_jobs(c.design) {
         out.push(("pod", "Pod"));
     }
 

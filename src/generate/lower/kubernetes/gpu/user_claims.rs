@@ -60,12 +60,18 @@ impl<'a> UserClaim<'a> {
     }
 }
 
+/// Whether the queues of a namespace give it their templates.
+pub(crate) fn has_templates(design: &Design, namespace: &str) -> bool {
+    !design.is_left_to_owner(namespace)
+}
+
 pub(super) fn lower(input: &Input, artifacts: &mut Artifacts) {
     let mut written = BTreeSet::new();
     let mut documents = Vec::new();
     for queue in input.design().queues.iter() {
         let claims = UserClaim::all(input.design(), queue);
-        for namespace in &queue.namespaces {
+        for namespace in queue.namespaces.iter().filter(|name| has_templates(input.design(), name))
+        {
             for claim in &claims {
                 if written.insert((namespace, claim.name.clone())) {
                     documents.push(claim.document(input, queue, namespace));

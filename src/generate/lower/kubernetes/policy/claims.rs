@@ -1,4 +1,4 @@
-//! Generates the ResourceQuota for all PVCs of a queue's namespace.
+//! Generates the ResourceQuota for all PVCs of a namespace with Roles.
 //!
 //! Users cannot create PVCs, but the controllers of JobSets, StatefulSets and LeaderWorkerSets
 //! create them from a user's templates. A quota covers every such kind.
@@ -11,7 +11,6 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use super::super::Input;
 use super::super::namespaces::{Tenancy, is_tenant_only};
 use crate::generate::lower::Artifacts;
-use crate::language::design::Addition;
 use crate::plan::nodes::resources::format_bytes;
 use crate::plan::objects::object::Document;
 use crate::support::base::k8s_quantity::quantity;
@@ -36,7 +35,7 @@ impl Declared {
     /// Needs the objects of `storage/`.
     pub fn find(input: &Input, artifacts: &Artifacts) -> Self {
         let (design, mut all) = (input.design(), Self::default());
-        if design.queues.is_empty() {
+        if !design.has_users() {
             return all;
         }
 
@@ -86,7 +85,7 @@ impl Declared {
     }
 
     pub fn quota(&self, input: &Input, namespace: &str, tenancy: Tenancy) -> Option<Document> {
-        let is_wanted = tenancy.queued && input.design().adds_to_queues(Addition::Quotas);
+        let is_wanted = tenancy.queued && input.design().has_users();
         if !is_wanted || !is_tenant_only(input, namespace) || has_operated_objects(input, namespace)
         {
             return None;

@@ -15,14 +15,13 @@ use crate::plan::nodes::resources;
 use crate::support::base::compact::{IntoMap as _, IntoSet as _};
 use k8s_openapi::api::core::v1::{ScopeSelector, ScopedResourceSelectorRequirement};
 
-/// The ResourceQuota of a namespace. With the extra `limits`, it exists even if it is empty, so
+/// The ResourceQuota of a namespace. If the design has users, it exists even if it is empty, so
 /// that applying it removes earlier limits.
 pub(super) fn quota(input: &Input, namespace: &str, tenancy: Tenancy) -> Option<Document> {
     let design = input.design();
-    let has_limits =
-        design.adds(Addition::Quotas) || tenancy.queued && design.adds_to_queues(Addition::Quotas);
-    // The design does not know all PVCs of an existing namespace.
-    let is_wanted = has_limits && !design.cluster.has_namespace(namespace);
+    let has_limits = design.adds(Addition::Quotas) || tenancy.queued;
+    // Only people with a Role need a limit on PVCs. Those of an existing namespace are unknown.
+    let is_wanted = has_limits && design.has_users() && !design.cluster.has_namespace(namespace);
 
     let queued = input.compilation.nodes.admission.namespaces.get(namespace);
     let by_kueue = input.design().scheduler().waiting == Waiting::Suspended
