@@ -320,7 +320,7 @@ pub(super) fn server_of_service(workload: WorkloadId, service: &Object) -> Optio
     let mut ports = Vec::new();
     for port in spec.ports? {
         let target = port.target_port.unwrap_or(IntOrString::Int(port.port));
-        ports.push(Port { target, protocol: port.protocol, name: None });
+        ports.push(Port { target, last: None, protocol: port.protocol, name: None });
     }
 
     Some(Server {

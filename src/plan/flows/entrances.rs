@@ -356,5 +356,5 @@ fn container_port(port: &Node) -> Port {
     let text = port.as_str();
     let target =
         text.parse().map_or_else(|_| IntOrString::String(text.to_owned()), IntOrString::Int);
-    Port { target, protocol: None, name: None }
+    Port { target, last: None, protocol: None, name: None }
 }

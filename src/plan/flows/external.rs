@@ -5,14 +5,19 @@ use std::net::IpAddr;
 
 use ipnet::{IpNet, Ipv4Net, Ipv6Net};
 
-use super::{Builder, Peer, Pods, Port, Reason, Tenant, pod_names};
+use super::{Builder, Peer, Pods, Port, Reason, Tenant, file_ports, pod_names};
 use crate::language::design::{Design, PartKind, Reaches};
 use crate::support::base::compact::IntoSet as _;
 
 impl Builder<'_> {
     pub(super) fn add_external(&mut self, namespace: &str, tenant: &Tenant) {
         if let Some(pods) = self.pods_with_internet(namespace, tenant) {
-            self.allow(pods.clone().into(), self.internet(), Vec::new(), Reason::Internet);
+            let ports = if tenant.has_queue && self.design.has_users() {
+                file_ports::all_except_file_protocols(self.design)
+            } else {
+                Vec::new()
+            };
+            self.allow(pods.clone().into(), self.internet(), ports, Reason::Internet);
             self.add_proxy(pods.into(), Reason::Proxy);
         }
 

@@ -4,6 +4,7 @@
 mod calls;
 mod entrances;
 mod external;
+mod file_ports;
 mod gateways;
 mod isolation;
 mod peer;

@@ -87,6 +87,8 @@ pub(crate) struct Server {
 pub(crate) struct Port {
     /// Only the Service of a user manifest can refer to a port by name alone.
     pub target: IntOrString,
+    /// The end of a range that starts at `target`.
+    pub last: Option<u16>,
     /// `None` means TCP.
     pub protocol: Option<String>,
     /// The name of the `port` block.
@@ -96,7 +98,17 @@ pub(crate) struct Port {
 impl Port {
     pub fn tcp(number: impl Into<i64>) -> Self {
         let target = IntOrString::Int(int(number.into()));
-        Self { target, protocol: Some("TCP".into()), name: None }
+        Self { target, last: None, protocol: Some("TCP".into()), name: None }
+    }
+
+    pub(super) fn range(protocol: &str, ports: std::ops::RangeInclusive<u16>) -> Self {
+        let (first, last) = ports.into_inner();
+        Self { last: Some(last), protocol: Some(protocol.into()), ..Self::tcp(first) }
+    }
+
+    pub(super) fn includes(&self, number: u16) -> bool {
+        let Some(first) = self.number() else { return false };
+        (first..=self.last.map_or(first, i32::from)).contains(&number.into())
     }
 
     pub(super) fn udp(number: u16) -> Self {
@@ -282,6 +294,9 @@ impl fmt::Display for Port {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let protocol = self.protocol.as_deref().unwrap_or("TCP");
         match &self.target {
+            IntOrString::Int(first) if let Some(last) = self.last => {
+                write!(f, "{first}-{last}/{protocol}")?
+            }
             IntOrString::Int(number) => write!(f, "{number}/{protocol}")?,
             IntOrString::String(name) => write!(f, "{name}/{protocol}")?,
         }

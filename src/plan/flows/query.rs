@@ -40,10 +40,11 @@ impl Index {
 }
 
 impl Flow {
-    /// Whether the flow includes a port. An unknown port is included only if all ports are.
+    /// Whether the flow includes a port. An unknown port is included only if all ports are, apart
+    /// from those of the file protocols.
     pub fn has_port(&self, number: Option<u16>) -> bool {
-        let Some(number) = number else { return self.ports.is_empty() };
-        self.ports.is_empty() || self.ports.iter().any(|port| port.number() == Some(number.into()))
+        let Some(number) = number else { return self.ports.iter().all(|port| port.last.is_some()) };
+        self.ports.is_empty() || self.ports.iter().any(|port| port.includes(number))
     }
 
     /// Whether the flow leads to pods of a manifest, other than through the Service in `reaches`.

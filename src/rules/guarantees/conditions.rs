@@ -9,7 +9,8 @@ use crate::k8s::manifests::selectors::selects;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::shutdown::PRE_STOP;
 use crate::language::design::{
-    Access, Capability, Component, Engine, GatewayController, PodSecurity, Scheduler, Suggest as _,
+    Access, Capability, Component, Distribution, Engine, GatewayController, PodSecurity, Scheduler,
+    Suggest as _,
 };
 use crate::plan::addons::operators::{kueue, prometheus};
 use crate::plan::flows::Isolated;
@@ -434,4 +435,32 @@ pub fn default_groups(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
         format!("the identity provider's groups `{name}` and `{name}-admins` also get access");
     let help = "set `login.issuer`, so that its groups differ from those of certificates";
     Some(promise.broken(&reason).help(help).or("allow this check if it has no such groups"))
+}
+
+/// These plugins filter a pod only after it has started. Sources: kube-router, issue 1652; k3s,
+/// issue 13432; the standard mode of network policies in the Amazon EKS User Guide.
+pub fn late_policies(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
+    let cluster = &cx.design.cluster;
+    let has_kube_router = cluster.distribution.has(Capability::Flannel) && cluster.pods.is_none();
+    // The owner of an existing cluster can have chosen the strict mode.
+    let has_standard_mode = cluster.distribution == Distribution::Eks
+        && cluster.supplier(Component::Kubernetes).is_bundle();
+
+    let (plugin, help) = match (has_kube_router, has_standard_mode) {
+        (true, _) => ("k3s", "set `pods { cni = cilium }`, if the cluster is new"),
+        (_, true) => (
+            "the VPC CNI",
+            "set its `NETWORK_POLICY_ENFORCING_MODE` to `strict`, and allow this check",
+        ),
+        _ => return None,
+    };
+    Some(
+        promise
+            .broken(&format!("{plugin} applies NetworkPolicies only after a pod has started"))
+            .at(promise.queue?.at.head, "gives its members a Role")
+            .why("an open connection survives, and NFS trusts the user ID that a client sends")
+            .help(help)
+            .or("list the cluster's `extras` without `users`, if nobody needs a Role")
+            .or("allow this check if the server authenticates its clients, as with Kerberos"),
+    )
 }

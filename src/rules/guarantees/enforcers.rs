@@ -235,7 +235,9 @@ fn allows_everyone(peers: &Value) -> bool {
 
 fn covers_port(promise: &Promise, rule: &Value) -> bool {
     let ports = rule.find("ports.*.port");
-    let Some(port) = &promise.port else { return ports.is_empty() };
+    // The ranges of the bundle leave out only the file protocols.
+    let has_ranges = !rule.find("ports.*.endPort").is_empty();
+    let Some(port) = &promise.port else { return ports.is_empty() || has_ranges };
     ports.is_empty() || ports.iter().any(|listed| **listed == port.number || **listed == port.name)
 }
 

@@ -35,6 +35,7 @@ named_checks! {
     WEIGHTS = "unkept-weights", "a server downloads its `model` at each restart";
     READ_ONLY = "unkept-read-only", "a member of a queue can write to a `read_only_many` volume";
     GROUPS = "unkept-groups", "a group that `groups` does not list can use a queue";
+    MOUNTS = "unkept-mounts", "a member of a queue can reach a file server outside a mount";
 }
 
 pub(super) const NAMED_CHECKS: &[NamedCheck] = CHECKS;
@@ -56,7 +57,7 @@ impl Guarantee {
     }
 }
 
-const GUARANTEES: [Guarantee; 12] = [
+const GUARANTEES: [Guarantee; 13] = [
     Guarantee {
         check: AUTH,
         severity: Severity::Error,
@@ -146,6 +147,13 @@ const GUARANTEES: [Guarantee; 12] = [
         promises: promises::groups,
         enforced_by: &[],
         relies_on_no: &[default_groups],
+    },
+    Guarantee {
+        check: MOUNTS,
+        severity: Severity::Error,
+        promises: promises::file_servers,
+        enforced_by: &[],
+        relies_on_no: &[late_policies],
     },
 ];
 

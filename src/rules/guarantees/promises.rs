@@ -247,3 +247,22 @@ pub fn groups<'a>(cx: &Context<'a>) -> Vec<Promise<'a>> {
     all.retain(|promise| promise.queue.is_some_and(|queue| !queue.groups.is_empty()));
     all
 }
+
+/// The members of all queues use a file server only through their mounts. One cause breaks this for
+/// all servers, so only the first gets a promise.
+pub fn file_servers<'a>(cx: &Context<'a>) -> Vec<Promise<'a>> {
+    let server = cx.storages().find(|(_, storage)| storage.file_server().is_some());
+    let (Some((_, storage)), Some((_, queue))) = (server, cx.queues().next()) else {
+        return Vec::new();
+    };
+    if !cx.design.has_users() {
+        return Vec::new();
+    }
+
+    let failure = format!(
+        "the members of queue `{}` can reach the server of storage `{}` outside a mount",
+        queue.name, storage.name
+    );
+    let promise = Promise::of_queue(queue, queue.default_namespace(), "", storage.at.head);
+    vec![Promise { failure, ..promise }]
+}

@@ -1,8 +1,6 @@
 use crate::k8s::manifests::security::{BASELINE_CAPABILITIES, Violation};
-use crate::language::design::{
-    Capability, Component, Existing, PodSecurity, Rdma, Workload, WorkloadWord,
-};
-use crate::language::design::{GpuVendor, StorageWord};
+use crate::language::design::GpuVendor;
+use crate::language::design::{Component, Existing, PodSecurity, Rdma, Workload, WorkloadWord};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::names::list_of;
 use crate::support::base::{Diagnostic, Report, Severity, Span};
@@ -21,7 +19,6 @@ const ROOT_USER: &str = "the root user";
 fn check(cx: &Context, report: &mut Report) {
     let cluster = &cx.design.cluster;
     report.extend(unapplied_settings(cx));
-    report.extend(late_policies(cx));
     report.extend(visible_gpus(cx));
 
     if cluster.pod_security == PodSecurity::Privileged {
@@ -193,35 +190,5 @@ fn memory_locking(cx: &Context, setting: Span) -> Option<Diagnostic> {
             "their label is `privileged`, and the admission policy `aic-tenants` enforces the \
         rest of the level",
         ),
-    )
-}
-/// The policy controller of k3s filters a pod only after it has started. Sources: kube-router,
-/// issue 1652; k3s, issue 13432.
-fn late_policies(cx: &Context) -> Option<Diagnostic> {
-    let cluster = &cx.design.cluster;
-    let has_kube_router = cluster.distribution.has(Capability::Flannel) && cluster.pods.is_none();
-    if !has_kube_router || cx.design.queues.is_empty() {
-        return None;
-    }
-
-    if !cx.design.has_users() {
-        return None;
-    }
-
-    let login = cluster.at.set("login").unwrap_or(cx.design.queues.first()?.at.head);
-    let (_, storage) = cx
-        .storages()
-        .find(|(_, storage)| matches!(storage.word(), StorageWord::Nfs | StorageWord::Vast))?;
-
-    let message = format!(
-        "a new pod can reach the NFS server of storage `{}` until k3s applies its network policies",
-        storage.name
-    );
-    Some(
-        RULE.diagnostic_at(login, message)
-            .with_severity(Severity::Warning)
-            .at(storage.at.head, "has the data of all users")
-            .why("an open connection survives, and NFS trusts the user ID that a client sends")
-            .help("use `pods { cni = cilium }` in a new cluster, or Kerberos on the export"),
     )
 }

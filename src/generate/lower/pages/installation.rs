@@ -133,29 +133,20 @@ pub(super) fn notes(c: &Compilation) -> String {
 }
 
 /// Where the bundle cannot keep the members of a queue from a file server or a BMC.
-fn unchecked_access(design: &crate::language::design::Design) -> Vec<String> {
+fn unchecked_access(design: &crate::language::design::Design) -> Option<String> {
     if !design.has_users() {
-        return Vec::new();
+        return None;
     }
 
-    let servers = design.storages.iter().filter(|it| it.file_server().is_some());
-    let named = servers.filter(|it| it.address().is_none()).map(|it| format!("`{}`", it.name));
-    let namespaces = design.queue_namespaces();
-    let existing =
-        namespaces.filter(|it| design.cluster.has_namespace(it)).map(|it| format!("`{it}`"));
-
-    let subjects = [
-        (
-            "a queue's pods can connect to these storages, whose servers have only a name",
-            Vec::from_iter(named),
-        ),
-        (
-            "pods can connect to file servers and BMCs from these existing namespaces",
-            Vec::from_iter(existing),
-        ),
-    ];
-    let present = subjects.iter().filter(|(_, names)| !names.is_empty());
-    present
-        .map(|(text, names)| format!("It is not checked whether {text}: {}.", some_of(names)))
-        .collect()
+    let mut existing = Vec::new();
+    for name in design.queue_namespaces().filter(|name| design.cluster.has_namespace(name)) {
+        existing.push(format!("`{name}`"));
+    }
+    (!existing.is_empty()).then(|| {
+        format!(
+            "It is not checked whether pods can connect to file servers and BMCs from these \
+            existing namespaces: {}.",
+            some_of(&existing)
+        )
+    })
 }

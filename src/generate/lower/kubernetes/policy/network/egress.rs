@@ -67,6 +67,7 @@ impl Scope<'_> {
         // If all pods have internet access, one rule also covers their storage.
         if let Some(storage) = self.leaving_for(&Reason::Storage).pop()
             && storage.source == internet.source
+            && storage.ports == internet.ports
         {
             rules[0].to =
                 rule::peers(&[&internet.destinations[..], &storage.destinations].concat());
@@ -75,7 +76,12 @@ impl Scope<'_> {
 
         let policy = Policy::egress(rule::selector(&internet.source), rules);
         let outside = self.document(self.at, "allow-outside", policy);
-        let mut documents = vec![outside.because("/spec/egress", INTERNET_COMMENT)];
+        let outside = outside.because("/spec/egress", INTERNET_COMMENT).because_if_set(
+            "/spec/egress/0/ports",
+            "All ports except those of file protocols, so that a member can use a file server \
+            only through a mount.",
+        );
+        let mut documents = vec![outside];
         documents.extend(storage_policy);
         documents
     }

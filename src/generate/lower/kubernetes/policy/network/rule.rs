@@ -43,7 +43,7 @@ pub(super) fn ports(ports: &[Port]) -> Option<Vec<NetworkPolicyPort>> {
     let convert = |port: &Port| NetworkPolicyPort {
         port: Some(port.target.clone()),
         protocol: port.protocol.clone(),
-        end_port: None,
+        end_port: port.last.map(i32::from),
     };
     non_empty(ports.iter().map(convert).collect())
 }

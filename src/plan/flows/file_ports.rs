@@ -1,0 +1,71 @@
+//! The ports on which the members of a queue can connect to the internet.
+//!
+//! Nodes mount file systems for their pods. A pod that connects to the server itself can claim any
+//! user ID, and read the volumes of others. A policy cannot exclude a server that is known only by
+//! name, so it leaves out the ports of the file protocols for every address.
+
+use std::ops::RangeInclusive;
+
+use super::Port;
+use crate::language::design::{Design, StorageWord};
+
+type Ports = RangeInclusive<u16>;
+
+/// rpcbind, NFS, mountd and NFS over RDMA. Source: IANA's registry of port numbers.
+const NFS: [Ports; 3] = [111..=111, 2049..=2049, 20048..=20049];
+/// SMB over NetBIOS, and SMB. Both use only TCP, like Lustre.
+const SMB: [Ports; 2] = [139..=139, 445..=445];
+const LUSTRE: Ports = 988..=988;
+
+/// The storage, client, metadata and management services. Source: dell/omnia, BeeGFS.rst.
+const BEEGFS: [Ports; 2] = [8003..=8005, 8008..=8008];
+/// Source: the prerequisites in WEKA's installation guide.
+const WEKA: Ports = 14000..=14100;
+
+/// A plugin that ignores `endPort` allows only the first port of a range, so HTTP and HTTPS each
+/// start one. Source: cilium/cilium, issue 28684.
+const WEB: [u16; 2] = [80, 443];
+
+pub(super) fn all_except_file_protocols(design: &Design) -> Vec<Port> {
+    // Other services use these ports too, so they close only beside such a storage.
+    let mut both = NFS.to_vec();
+    for storage in &design.storages {
+        match storage.word() {
+            StorageWord::Beegfs => both.extend(BEEGFS),
+            StorageWord::Weka => both.push(WEKA),
+            _ => {}
+        }
+    }
+    let tcp = [&both[..], &SMB, &[LUSTRE]].concat();
+
+    let mut ports = Vec::new();
+    ports.extend(around(tcp, &WEB).into_iter().map(|range| Port::range("TCP", range)));
+    ports.extend(around(both, &[]).into_iter().map(|range| Port::range("UDP", range)));
+    ports
+}
+
+/// The ranges outside `closed`. Each port of `starts` begins a new one.
+fn around(closed: Vec<Ports>, starts: &[u16]) -> Vec<Ports> {
+    let mut gaps = Vec::from_iter(
+        closed
+            .iter()
+            .map(|range| Gap { last_before: range.start() - 1, first_after: range.end() + 1 }),
+    );
+    gaps.extend(starts.iter().map(|&start| Gap { last_before: start - 1, first_after: start }));
+    gaps.sort_unstable();
+    gaps.dedup();
+
+    let (mut ranges, mut first) = (Vec::new(), 1);
+    for gap in gaps {
+        ranges.push(first..=gap.last_before);
+        first = gap.first_after;
+    }
+    ranges.push(first..=u16::MAX);
+    ranges
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Gap {
+    last_before: u16,
+    first_after: u16,
+}
