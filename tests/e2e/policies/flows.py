@@ -62,6 +62,8 @@ def matches(peer, end):
 
 def ports_of(text, destination):
     """A declared port is open only on the pods that have its name."""
+    for first, last, protocol in re.findall(r"(\d+)-(\d+)/(\w+)", text):
+        yield from (f"{port}/{protocol}" for port in range(int(first), int(last) + 1))
     for port, name in re.findall(r"(\w+/\w+)(?:\((\S+)\))?", text):
         if not name or name in destination.ports:
             yield port
