@@ -1,3 +1,4 @@
+use crate::k8s::manifests::{Manifest, Object, kinds, references};
 use crate::language::design::{Addition, Design, Queue, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity, Span};
@@ -33,6 +34,44 @@ fn check(cx: &Context, report: &mut Report) {
             report.push(shared(design, workload, queue, private));
         }
     }
+
+    // A file that is only checked is a member's own job.
+    for manifest in cx.manifests.iter().filter(|manifest| manifest.survey.is_none()) {
+        report.extend(of_manifest(design, manifest));
+    }
+}
+
+/// The objects of a manifest choose their namespaces, so no edit of the design moves them.
+fn of_manifest(design: &Design, manifest: &Manifest) -> Option<Diagnostic> {
+    let workload = &design.workloads[manifest.workload];
+    if workload.at.set("queue").is_some() || !workload.sound {
+        return None;
+    }
+
+    for object in &manifest.objects {
+        let Some(queue) = design.queues_in(&object.home).next() else { continue };
+        // The label states the queue, as the field does.
+        let is_queued =
+            manifest.objects.iter().any(|it| it.home == object.home && it.queue().is_some());
+        if !is_queued && let Some(private) = private_part(object) {
+            let found = exposure(workload, queue, &object.home, private);
+            return Some(
+                joining(found, workload, queue).or("move the object to another namespace"),
+            );
+        }
+    }
+    None
+}
+
+fn private_part(object: &Object) -> Option<Private> {
+    if object.is(kinds::SECRET) || object.is(kinds::SERVICE_ACCOUNT) {
+        let subject = format!("the {} `{}`", object.kind, object.name);
+        return Some(Private { subject, at: object.root.span_at("metadata.name") });
+    }
+
+    let targets = references::find(&*object.root, Some(&object.home));
+    let secret = targets.into_iter().find(|target| target.kind == "Secret")?.name;
+    Some(Private { subject: format!("the Secret `{}`", secret.as_str()), at: secret.span })
 }
 
 /// Whether the workload has followed this rule's help, and taken a namespace of its own.
@@ -54,6 +93,10 @@ fn first_private(design: &Design, workload: &Workload) -> Option<Private> {
     if let Some(account) = &workload.service_account {
         return private(format!("the ServiceAccount `{account}`"), "service_account");
     }
+    // The gateway reads the keys of its clients from the workload's namespace.
+    if let Some(name) = design.routes_to(workload).iter().find_map(|route| route.secret()) {
+        return private(format!("the Secret `{name}`"), "namespace");
+    }
     // A member's pod can take the labels by which the NetworkPolicies know the workload.
     if workload.reaches.is_some() {
         return private("the network access".into(), "reaches");
@@ -69,10 +112,6 @@ fn first_private(design: &Design, workload: &Workload) -> Option<Private> {
 
 fn shared(design: &Design, workload: &Workload, queue: &Queue, private: Private) -> Diagnostic {
     let (at, name) = (&workload.at, &workload.name);
-    let message = format!(
-        "the members of queue `{}` could use {} of workload `{name}`",
-        queue.name, private.subject
-    );
 
     // A job that names its pool has no default queue.
     let pool = if at.set("pool").is_none() { design.pool_of(workload) } else { None };
@@ -81,11 +120,23 @@ fn shared(design: &Design, workload: &Workload, queue: &Queue, private: Private)
         if design.has_queue_in(name) { format!("{name}-private") } else { name.clone() };
     let apart = at.edit("namespace", format!("\"{namespace}\"")).and(pool);
 
+    let found = exposure(workload, queue, &workload.namespace, private);
+    joining(found.suggest(apart.noting("it then runs outside the queue")), workload, queue)
+        .or("give it a queue of its own")
+}
+
+fn exposure(workload: &Workload, queue: &Queue, namespace: &str, private: Private) -> Diagnostic {
+    let message = format!(
+        "the members of queue `{}` could use {} of workload `{}`",
+        queue.name, private.subject, workload.name
+    );
     RULE.diagnostic(message)
-        .at(private.at, format!("in namespace `{}`", workload.namespace))
+        .at(private.at, format!("in namespace `{namespace}`"))
         .at(queue.at.head, "gives its members a Role there")
         .why("whoever can submit a job can mount the Secrets and volumes of its namespace")
-        .suggest(apart.noting("it then runs outside the queue"))
-        .suggest(at.edit("queue", queue.at.path()).noting("it then shares them with the members"))
-        .or("give it a queue of its own")
+}
+
+fn joining(found: Diagnostic, workload: &Workload, queue: &Queue) -> Diagnostic {
+    let edit = workload.at.edit("queue", queue.at.path());
+    found.suggest(edit.noting("it then shares them with the members"))
 }
