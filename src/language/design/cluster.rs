@@ -149,7 +149,8 @@ shape! {
         filled rdma_resources: Texts, "Resource name of each rail in an existing network operator, \
             or one name for all rails, such as `[\"rdma/ib\"]`.";
         filled rdma_networks: Texts, "Network name of each rail in an existing network operator, \
-            such as `[\"sriov/ib0\", …]`, or one name for all rails.";
+            such as `[\"sriov/ib0\", …]`, or one name for all rails. `./NAME` is in the pod's \
+            own namespace.";
         filled storage_classes: Texts, "Existing StorageClasses that user manifests can reference.";
         filled priority_classes: TextMap, "Existing PriorityClasses. The keys `training`, `batch` \
             and `service` apply to generated workloads. Use any other key for a class that only \

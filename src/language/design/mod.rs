@@ -7,6 +7,7 @@
 
 mod addon;
 pub(crate) mod api_endpoint;
+mod attachments;
 mod caches;
 pub(crate) mod catalog;
 pub(crate) mod ceph_daemons;
@@ -80,6 +81,7 @@ use serde::Serialize;
 use std::net::IpAddr;
 
 pub use addon::*;
+pub use attachments::AttachmentName;
 pub use cluster::*;
 pub use controllers::Controller;
 pub(crate) use distributions::{Capability, Line, Profile};

@@ -3,8 +3,8 @@ use std::net::IpAddr;
 
 use rustc_hash::FxHashSet;
 
-use crate::language::design::Cluster;
 use crate::language::design::devices::identity::pci_address;
+use crate::language::design::{AttachmentName, Cluster};
 use crate::language::design::{
     Design, Mount, Nic, Pool, Queue, ServedPort, Storage, SystemRow, Workload,
 };
@@ -103,10 +103,8 @@ fn existing_names(cluster: &Cluster) -> impl Iterator<Item = Diagnostic> {
         lists.into_iter().flat_map(|(field, list)| list.iter().map(move |name| (field, name)));
 
     all.chain(names.priority_classes.values().map(|name| ("priority_classes", name)))
-        .filter(|(field, name)| match name.split_once('@') {
-            Some((network, interface)) if *field == "rdma_networks" => {
-                !is_key(network) || !is_key(interface)
-            }
+        .filter(|(field, name)| match *field {
+            "rdma_networks" => !is_attachment(name),
             _ => !is_key(name),
         })
         .map(|(field, name)| {
@@ -118,6 +116,16 @@ fn existing_names(cluster: &Cluster) -> impl Iterator<Item = Diagnostic> {
                 "use the name that `kubectl get` prints",
             )
         })
+}
+
+/// `[NAMESPACE/ or ./]NAME[@INTERFACE]`.
+fn is_attachment(text: &str) -> bool {
+    let relative = text.strip_prefix(AttachmentName::RELATIVE).filter(|name| !name.contains('/'));
+    let name = relative.unwrap_or(text);
+    match name.split_once('@') {
+        Some((network, interface)) => is_key(network) && is_key(interface),
+        None => is_key(name),
+    }
 }
 
 fn registry(design: &Design) -> Option<HostName<'_>> {

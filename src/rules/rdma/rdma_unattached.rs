@@ -2,7 +2,9 @@ use rustc_hash::FxHashSet;
 
 use crate::k8s::manifests::Object;
 use crate::k8s::manifests::kinds;
-use crate::language::design::{Fabric, FabricWord, Host, HostId, Pool, Rdma, Suggest as _};
+use crate::language::design::{
+    AttachmentName, Capability, Fabric, FabricWord, Host, HostId, Pool, Rdma, Suggest as _,
+};
 use crate::plan::nodes::resources::rail_ports;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, pools, report_all};
 use crate::support::base::{Diagnostic, Report, Severity};
@@ -27,6 +29,7 @@ fn check(cx: &Context, report: &mut Report) {
         cx.of_kind(&[kinds::SRIOV_NETWORK_NODE_POLICY])
             .filter_map(|policy| no_such_nic(cx, policy)),
     );
+    report.extend(network_of_other_project(cx));
     let names = &cx.design.cluster.names;
     for (_, pool) in cx.pools() {
         report.extend(too_few_names(cx, pool, "rdma_resources", &names.rdma_resources));
@@ -39,6 +42,49 @@ fn check(cx: &Context, report: &mut Report) {
             report_all(report, diagnostics);
         }
     }
+}
+
+/// The namespaces whose networks every pod on OpenShift can attach. Source: `globalNamespaces` in
+/// the Multus configuration of openshift/cluster-network-operator.
+const GLOBAL_NAMESPACES: [&str; 4] =
+    ["default", "openshift-multus", "openshift-sriov-network-operator", "openshift-cnv"];
+
+fn network_of_other_project(cx: &Context) -> Option<Diagnostic> {
+    let cluster = &cx.design.cluster;
+    if !cluster.distribution.has(Capability::Multus) {
+        return None;
+    }
+
+    let names =
+        Vec::from_iter(cluster.names.rdma_networks.iter().map(|it| AttachmentName::parse(it)));
+    let project_of = |name: &AttachmentName| {
+        name.namespace.clone().filter(|project| !GLOBAL_NAMESPACES.contains(&&**project))
+    };
+    let (workload, project) = names.iter().filter_map(project_of).find_map(|project| {
+        let mut workloads = cx.workloads().map(|(_, workload, _)| workload);
+        Some((workloads.find(|it| it.rdma && it.namespace != project)?, project))
+    })?;
+
+    let mut relative = Vec::new();
+    for (name, written) in names.iter().zip(&cluster.names.rdma_networks) {
+        relative.push(match project_of(name) {
+            Some(_) => format!("{}{}", AttachmentName::RELATIVE, name.name),
+            None => written.clone(),
+        });
+    }
+    let edit = cluster.at.edit("names.rdma_networks", format!("{relative:?}"));
+
+    let message = format!(
+        "workload `{}` in project `{}` cannot attach a network of project `{project}`",
+        workload.name, workload.namespace
+    );
+    Some(
+        RULE.diagnostic_at(cluster.at.field("names.rdma_networks"), message)
+            .with_severity(Severity::Warning)
+            .at(workload.at.field("namespace"), "runs here")
+            .why("Multus on OpenShift isolates namespaces, so the pods never start")
+            .suggest(edit.noting("each project then needs its own networks")),
+    )
 }
 
 fn too_few_names(cx: &Context, pool: &Pool, field: &str, names: &[String]) -> Option<Diagnostic> {

@@ -27,13 +27,13 @@ use crate::generate::Compilation;
 use crate::language::design::devices::layouts::{self, Selector};
 use crate::language::design::devices::{Chain, Ports};
 use crate::language::design::{
-    Component, Design, Fabric, Network, Nic, Pool, PoolId, PoolRdma, Rdma,
+    AttachmentName, Component, Design, Fabric, Network, Nic, Pool, PoolId, PoolRdma, Rdma,
 };
 use crate::plan::nodes::levels::rail_layout_label;
 use crate::plan::nodes::resources::RailPort;
 use crate::plan::topology::Topology;
 use crate::plan::topology::rails::{PodNetwork, User};
-use crate::support::base::compact::Order as _;
+use crate::support::base::compact::{Order as _, set_of};
 use crate::support::base::folder::Folder;
 use crate::support::base::names::shortened;
 use crate::support::versions;
@@ -353,54 +353,56 @@ pub fn attached_ports(c: &Compilation, pool: &Pool) -> Vec<RailPort> {
 
 /// The value of the Multus networks annotation for `ports`.
 pub fn attachments(c: &Compilation, pool: &Pool, ports: &[RailPort]) -> String {
-    if !pool.provided_rdma.is_empty() {
-        return provided_attachments(&c.design, pool).join(", ");
-    }
-
-    let names = ports.iter().map(|port| attachment(c, pool, port).join("/"));
-    names.collect::<Vec<_>>().join(", ")
+    let names = match pool.provided_rdma.is_empty() {
+        true => ports.iter().map(|port| attachment(c, pool, port)).collect(),
+        false => provided_attachments(&c.design, pool),
+    };
+    Vec::from_iter(names.iter().map(AttachmentName::for_multus)).join(", ")
 }
 
 /// The networks of a fabric that only the provider knows. Each attachment takes one device.
-fn provided_attachments(design: &Design, pool: &Pool) -> Vec<String> {
+fn provided_attachments(design: &Design, pool: &Pool) -> Vec<AttachmentName> {
     let names = &design.cluster.names.rdma_networks;
     let count =
         if names.len() == 1 { pool.provided_units.min(MOST_PORTS) as usize } else { names.len() };
-    names.iter().cycle().take(count).map(|name| with_namespace(name).join("/")).collect()
+    names.iter().cycle().take(count).map(|name| AttachmentName::parse(name)).collect()
 }
 
 /// More than any host has.
 const MOST_PORTS: i64 = 256;
 
-/// The namespace and name of the secondary network of an attached port.
-pub fn attachment(c: &Compilation, pool: &Pool, port: &RailPort) -> [String; 2] {
+/// The secondary network of an attached port.
+pub fn attachment(c: &Compilation, pool: &Pool, port: &RailPort) -> AttachmentName {
     user(c, pool, port).map(|user| qualified_name(&c.design, user)).unwrap_or_default()
 }
 
-fn qualified_name(design: &Design, user: &User) -> [String; 2] {
+fn qualified_name(design: &Design, user: &User) -> AttachmentName {
     let existing = RailPort::of(&user.rail).existing(design, &design.cluster.names.rdma_networks);
-    with_namespace(existing.unwrap_or(&user.attachment))
+    AttachmentName::parse(existing.unwrap_or(&user.attachment))
 }
 
-fn with_namespace(name: &str) -> [String; 2] {
-    <[&str; 2]>::from(name.split_once('/').unwrap_or(("default", name))).map(str::to_owned)
-}
-
-/// Like [`all_attachments`], for a design that already has a plan.
+/// The `NAMESPACE/NAME` of each network that the pods attach.
 pub(crate) fn planned_attachments(design: &Design, topology: &Topology) -> Vec<String> {
     let mut users = Vec::from_iter(topology.rails.networks.values().flat_map(|pods| &pods.users));
     users.retain(|user| user.is_attached);
     users.order_by_key(|user| (user.pool, user.rail.index, user.rail.plane));
 
-    let mut names =
-        Vec::from_iter(users.into_iter().map(|user| qualified_name(design, user).join("/")));
+    let mut names = Vec::from_iter(users.into_iter().map(|user| qualified_name(design, user)));
     for pool in design.pools.iter().filter(|pool| !pool.provided_rdma.is_empty()) {
         names.extend(provided_attachments(design, pool));
     }
 
-    // Multus reads `NETWORK@INTERFACE`.
-    for name in &mut names {
-        name.truncate(name.find('@').unwrap_or(name.len()));
+    // A relative name needs an object wherever a pod can use RDMA.
+    let with_rdma = design.workloads.iter().filter(|workload| workload.rdma);
+    let mut homes = set_of(with_rdma.map(|workload| workload.namespace.as_str()));
+    homes.extend(design.queue_namespaces().map(String::as_str));
+
+    let mut objects = Vec::new();
+    for name in names {
+        match &name.namespace {
+            Some(namespace) => objects.push(name.object_for(namespace)),
+            None => objects.extend(homes.iter().map(|home| name.object_for(home))),
+        }
     }
-    names
+    objects
 }

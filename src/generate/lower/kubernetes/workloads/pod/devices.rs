@@ -166,8 +166,9 @@ impl Template<'_> {
     /// The Multus entry for a port, with the pod's static IP address if it has one.
     fn with_address(&self, workload: WorkloadId, port: &RailPort) -> Value {
         let d = self.input.design();
-        let [namespace, name] = attachment(self.input.compilation, self.pool, port);
-        let mut entry = json!({ "namespace": namespace, "name": name });
+        let network = attachment(self.input.compilation, self.pool, port);
+        let namespace = network.namespace.as_ref().unwrap_or(&self.workload.namespace);
+        let mut entry = json!({ "namespace": namespace, "name": network.name });
         if let Some(network) = self.static_network(port)
             && let Some(address) = workload_address(self.input.compilation, workload, network)
         {
