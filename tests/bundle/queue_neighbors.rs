@@ -234,3 +234,130 @@ fn the_quota_on_claims_comes_only_with_roles() {
         assert_eq!(quotas.contains(&"students/claims".into()), has_quota);
     }
 }
+
+/// Whether a rule for internet access in the namespace `students` includes the port.
+fn is_open(files: &StringMap, protocol: &str, port: i64) -> bool {
+    let policies = documents(&build_bundle(&checked(files)), "kubernetes/policy/students.yaml");
+    let outside = policies.iter().find(|it| it["metadata"]["name"] == "allow-outside").unwrap();
+    let ports = items(&outside["spec"]["egress"][0]["ports"]);
+    ports.is_empty()
+        || ports.iter().any(|range| {
+            let [first, last] = ["port", "endPort"].map(|key| range[key].as_i64().unwrap());
+            range["protocol"] == protocol && (first..=last).contains(&port)
+        })
+}
+
+#[test]
+fn a_member_reaches_no_file_port_of_a_server_that_has_only_a_name() {
+    let files = with_edits(&with_job("args = []"), &[("192.168.1.250", "nas.example.com")]);
+    for port in [111, 139, 445, 988, 2049, 20048, 20049] {
+        assert!(!is_open(&files, "TCP", port), "{port}");
+    }
+    assert!(!is_open(&files, "UDP", 2049));
+    for port in [1, 22, 80, 443, 444, 446, 2048, 2050, 5432, 8003, 65535] {
+        assert!(is_open(&files, "TCP", port), "{port}");
+    }
+
+    let without_roles = with_edits(&files, &[("dns =", "extras = [network_policies], dns =")]);
+    assert!(is_open(&without_roles, "TCP", 2049));
+}
+
+#[test]
+fn reaches_opens_all_ports_of_the_addresses_that_it_names() {
+    let reaches = ("gpus = 6", "gpus = 6, reaches { networks = 10.9.0.7/32 }");
+    let bundle = build_bundle(&checked(&with_edits(&with_job("args = []"), &[reaches])));
+    assert!(bundle["network/flows.csv"].contains("range 10.9.0.7/32,all,reaches"));
+}
+
+#[test]
+fn a_file_server_beside_roles_needs_a_cni_plugin_that_filters_from_the_start() {
+    for (settings, is_refused) in [
+        ("distribution = k3s", true),
+        ("distribution = k3s, pods { cni = cilium }", false),
+        ("distribution = k3s, extras = [network_policies]", false),
+    ] {
+        let files = with_edits(&with_job("args = []"), &[("dns =", &format!("{settings}, dns ="))]);
+        let all = checked(&files).diagnostics;
+        let found = all.iter().find(|found| found.message.contains("outside a mount"));
+        assert_eq!(found.is_some_and(|it| it.is_error()), is_refused, "{settings}");
+    }
+}
+
+#[test]
+fn a_manifests_secret_needs_the_queue_too() {
+    let secret = "apiVersion: v1\nkind: Secret\nmetadata: { name: db, namespace: students }\n";
+    for (fields, is_refused) in [("", true), (", queue = students", false)] {
+        let design = format!(
+            "{LAB}queue students {{ gpus = 6 }}\n\
+            workload db : manifest {{ file = \"db.yaml\"{fields} }}"
+        );
+        let files = with_file(&project(&design), "db.yaml", secret);
+        assert_eq!(finding(&files, "AIC1117").is_some(), is_refused, "{fields}");
+    }
+}
+
+const PROJECTS: &str = r#"use std
+cluster site {
+  kubernetes = "1.35", distribution = openshift, extras = []
+  existing = [kubernetes, gpu_operator, network_operator, scheduler, jobset, namespaces]
+  names { rdma_resources = ["openshift.io/rail"], rdma_networks = ["first/rail"] }
+}
+host node[2] : hgx_h100_8u
+pool gpus { hosts = node, selector { "gpu" = "h100" }, rdma : sriov }
+workload train : training {
+  namespace = "second", image = "example.com/train:1", nodes = 2, cpu = 8, memory = 64GiB
+  labels { "kueue.x-k8s.io/queue-name" = "main" }
+}
+"#;
+
+#[test]
+fn a_pod_on_openshift_attaches_the_network_of_its_own_project() {
+    let files = project(PROJECTS);
+    let found = finding(&files, "AIC0902").expect("the network of another project");
+    let fixed = edits::apply(&files, &checked(&files), &found.fixes[0]);
+    assert!(finding(&fixed, "AIC0902").is_none());
+
+    let bundle = build_bundle(&checked(&fixed));
+    let job = &bundle["kubernetes/workloads/train/jobset.yaml"];
+    assert!(job.contains("k8s.v1.cni.cncf.io/networks: rail"), "{job}");
+    assert!(bundle.values().any(|text| text.contains("second/rail")));
+
+    for allowed in ["second/rail", "rail"] {
+        assert!(finding(&with_edits(&files, &[("first/rail", allowed)]), "AIC0902").is_none());
+    }
+}
+
+fn packed_server(replicas: u32, job: &str) -> StringMap {
+    project(&format!(
+        "use std\ncluster lab {{ kubernetes = \"1.36\" }}\nhost node[3] : hgx_h100_8u\n\
+        pool gpus {{ hosts = node }}\nqueue everyone\n{job}\n\
+        workload chat : service {{ {JOB}, replicas = {replicas} }}"
+    ))
+}
+
+#[test]
+fn packed_replicas_take_two_hosts_if_there_is_room() {
+    let pod = |replicas| {
+        let files = packed_server(replicas, "");
+        assert!(finding(&files, "AIC1037").is_none());
+
+        let bundle = build_bundle(&checked(&files));
+        let path = "kubernetes/workloads/chat/deployment.yaml";
+        assert!(bundle[path].contains("whole hosts for the jobs of queue `everyone`"));
+        assert!(bundle[path].contains("The jobs of a queue can take all free GPUs"));
+        documents(&bundle, path)[0]["spec"]["template"]["spec"].clone()
+    };
+
+    // Two replicas still start if jobs fill the other hosts.
+    let two = pod(2);
+    assert_eq!(two["topologySpreadConstraints"][0]["maxSkew"], 8);
+    assert!(two["affinity"]["podAntiAffinity"].to_string().contains("preferredDuringScheduling"));
+    assert_eq!(pod(4)["topologySpreadConstraints"][0]["maxSkew"], 2);
+}
+
+#[test]
+fn replicas_on_one_host_are_told_the_planners_reason() {
+    let job = r#"workload train : training { image = "a:1", nodes = 2, cpu = 8, memory = 64GiB }"#;
+    let found = finding(&packed_server(2, job), "AIC1037").expect("the job needs two hosts");
+    assert!(format!("{found:?}").contains("no room for the jobs of queue `everyone`"), "{found:?}");
+}

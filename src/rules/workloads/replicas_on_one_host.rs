@@ -1,3 +1,5 @@
+use crate::language::design::Workload;
+use crate::plan::nodes::PodShape;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::{Report, Severity};
 
@@ -21,16 +23,7 @@ fn check(cx: &Context, report: &mut Report) {
                 cx.design.hosts[host].name
             );
 
-            let (why, help) = if cx.design.is_gang_scheduled(workload) {
-                ("its queue fills one host after another", "run the server outside a queue")
-            } else if workload.place.within.or(workload.place.prefer).is_some() {
-                ("`place` keeps the replicas together", "remove `place`")
-            } else {
-                (
-                    "the other pods of the pool leave no room for a replica on each host",
-                    "add hosts, or give the server a pool of its own",
-                )
-            };
+            let (why, help) = cause(cx, workload, shape);
             report.push(
                 RULE.diagnostic(message)
                     .at(workload.at.field("replicas"), "down until they restart, if that host dies")
@@ -39,5 +32,29 @@ fn check(cx: &Context, report: &mut Report) {
                     .help(help),
             );
         }
+    }
+}
+
+/// Why the replicas share a host, and what separates them.
+fn cause(cx: &Context, workload: &Workload, shape: &PodShape) -> (String, &'static str) {
+    if cx.design.is_gang_scheduled(workload) {
+        return ("its queue fills one host after another".into(), "run the server outside a queue");
+    }
+    if workload.place.within.or(workload.place.prefer).is_some() {
+        return ("`place` keeps the replicas together".into(), "remove `place`");
+    }
+
+    match cx.nodes.packed(&shape.name) {
+        Some(packed) => (
+            format!(
+                "a second host for the server would leave no room for {}",
+                packed.reason.describe(cx.design)
+            ),
+            "add a host to the pool, or set `place { spread = host }` to take the room anyway",
+        ),
+        None => (
+            "the other pods of the pool leave no room for a replica on each host".into(),
+            "add hosts, or give the server a pool of its own",
+        ),
     }
 }

@@ -85,7 +85,7 @@ impl<'a> Trials<'a> {
             }
 
             let (habit, most_per_host) = match packing.get(owner) {
-                Some(limit) => (Habit::JoinsServers, *limit),
+                Some(packed) => (Habit::JoinsServers, packed.limit),
                 None if queued.contains(owner) => (Habit::Fills, task.most),
                 None => (Habit::Spreads, task.most),
             };

@@ -6,7 +6,7 @@ use k8s_openapi::api::apps::v1::{
 };
 use k8s_openapi::api::core::v1::{
     Container, PodAffinityTerm, PodAntiAffinity, PodTemplateSpec, Service, ServicePort,
-    ServiceSpec, TopologySpreadConstraint,
+    ServiceSpec, TopologySpreadConstraint, WeightedPodAffinityTerm,
 };
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
@@ -23,6 +23,7 @@ use super::template::Template;
 use crate::language::design::Protocol;
 use crate::language::design::{Addition, Autoscale, Level, ServedPort, Workload};
 use crate::plan::nodes::levels;
+use crate::plan::nodes::placement::packing::Packed;
 
 const NAME: &str = "app.kubernetes.io/name";
 const HOSTNAME: &str = "kubernetes.io/hostname";
@@ -56,18 +57,28 @@ fn pods(template: &Template) -> PodTemplateSpec {
     if template.input.design().is_single_writer(template.workload) {
         pod.affinity.get_or_insert_default().pod_anti_affinity = Some(alone(template.workload));
     }
-    if packed_limit(template).is_none() {
-        return template.with_metadata(None, pod);
-    }
+    let Some(packed) = packed(template) else { return template.with_metadata(None, pod) };
 
     let label = format!("{}/shares-hosts", template.input.design().cluster.label_domain);
-    pod.affinity.get_or_insert_default().pod_affinity =
-        Some(super::pod::preferred(PodAffinityTerm {
-            topology_key: HOSTNAME.into(),
-            label_selector: Some(labelled(&label, "true")),
-            namespace_selector: Some(LabelSelector::default()),
-            ..Default::default()
-        }));
+    let affinity = pod.affinity.get_or_insert_default();
+    let mut servers = super::pod::preferred(PodAffinityTerm {
+        topology_key: HOSTNAME.into(),
+        label_selector: Some(labelled(&label, "true")),
+        namespace_selector: Some(LabelSelector::default()),
+        ..Default::default()
+    });
+    if packed.prefers_own_host() {
+        // The scheduler adds up the weights of all pods on a node.
+        for term in
+            servers.preferred_during_scheduling_ignored_during_execution.iter_mut().flatten()
+        {
+            term.weight = 1;
+        }
+        let apart = affinity.pod_anti_affinity.get_or_insert_default();
+        apart.preferred_during_scheduling_ignored_during_execution =
+            Some(vec![other_host(template)]);
+    }
+    affinity.pod_affinity = Some(servers);
 
     let mut pods = template.with_metadata(None, pod);
     pods.metadata
@@ -92,22 +103,45 @@ fn alone(w: &Workload) -> PodAntiAffinity {
     }
 }
 
-fn packed_limit(template: &Template) -> Option<usize> {
-    template.input.compilation.nodes.packed_limit(&template.shape.name)
+/// Avoids the host of another replica of the same revision.
+fn other_host(template: &Template) -> WeightedPodAffinityTerm {
+    let replicas = spread_constraint(template, HOSTNAME.into(), false);
+    let pod_affinity_term = PodAffinityTerm {
+        topology_key: replicas.topology_key,
+        label_selector: replicas.label_selector,
+        match_label_keys: replicas.match_label_keys,
+        ..Default::default()
+    };
+    WeightedPodAffinityTerm { weight: 100, pod_affinity_term }
+}
+
+fn packed(template: &Template) -> Option<Packed> {
+    template.input.compilation.nodes.packed(&template.shape.name)
+}
+
+/// Why a rollout cannot start a new pod beside the old ones.
+fn obstacle_to_surge(template: &Template) -> Option<&'static str> {
+    let (design, nodes) = (template.input.design(), &template.input.compilation.nodes);
+    let (shape, queue) = (template.shape, template.workload.queue);
+
+    if !nodes.has_room_beside(shape, 0) || !nodes.admits_surge(design, shape) {
+        Some("The nodes are full")
+    } else if queue.is_some_and(|queue| !nodes.has_quota(queue, template.pool_id, shape)) {
+        Some("The queue is full")
+    } else if !nodes.has_room_beside(shape, nodes.unused_quota(design, template.pool_id, queue)) {
+        Some("The jobs of a queue can take all free GPUs")
+    } else {
+        None
+    }
 }
 
 /// Builds the Deployment for a serving workload.
 pub fn deployment(template: &Template) -> Document {
     let w = template.workload;
-    let nodes = &template.input.compilation.nodes;
-    let design = template.input.design();
-    let taken = nodes.unused_quota(design, template.pool_id, w.queue);
-    let full = !nodes.has_room_beside(template.shape, taken)
-        || !nodes.admits_surge(design, template.shape)
-        || w.queue.is_some_and(|queue| !nodes.has_quota(queue, template.pool_id, template.shape));
-    let spec = Some(deployment_spec(template, full));
+    let obstacle = obstacle_to_surge(template);
+    let spec = Some(deployment_spec(template, obstacle.is_some()));
     let object = template.input.workload_object(w, Deployment { spec, ..Default::default() });
-    template.explain(explain_deployment(object, template, full), "/spec/template")
+    template.explain(explain_deployment(object, template, obstacle), "/spec/template")
 }
 
 fn deployment_spec(template: &Template, full: bool) -> DeploymentSpec {
@@ -166,7 +200,11 @@ fn rollout_unavailable(template: &Template) -> i64 {
     if has_several && template.pool.gpu.is_some() { max_unavailable(w) } else { 0 }
 }
 
-fn explain_deployment(deployment: Document, template: &Template, full: bool) -> Document {
+fn explain_deployment(
+    deployment: Document,
+    template: &Template,
+    obstacle: Option<&str>,
+) -> Document {
     let w = template.workload;
     let mut document =
         deployment.label(NAME, &w.name).from("/spec/replicas", w.at.set("replicas")).because(
@@ -179,25 +217,14 @@ fn explain_deployment(deployment: Document, template: &Template, full: bool) -> 
             "A new pod waits until the old one is gone, so that its volume has one writer.",
         );
     }
-    if full {
+    if let Some(obstacle) = obstacle {
         document = document.because_if_set(
             "/spec/strategy/rollingUpdate/maxSurge",
-            "The nodes or the queue are full, so an old pod must stop before a new pod can \
-            start.",
+            format!("{obstacle}, so an old pod must stop before a new pod can start."),
         );
     }
-
-    if packed_limit(template).is_some() {
-        return document
-            .because(
-                "/spec/template/spec/affinity/podAffinity",
-                "Small servers share hosts, which leaves whole hosts for large models and jobs.",
-            )
-            .because_if_set(
-                "/spec/template/spec/topologySpreadConstraints",
-                "Turns off the scheduler's own spread. A host cannot hold more \
-                        replicas.",
-            );
+    if let Some(packed) = packed(template) {
+        return explain_packing(document, template, packed);
     }
 
     document.because_if_set(
@@ -205,6 +232,25 @@ fn explain_deployment(deployment: Document, template: &Template, full: bool) -> 
         "Spreads each revision's replicas: one per node if there are enough nodes, and across \
         racks if possible.",
     )
+}
+
+fn explain_packing(deployment: Document, template: &Template, packed: Packed) -> Document {
+    let larger = packed.reason.describe(template.input.design());
+    let limit = match packed.limit < packed.room && !packed.prefers_own_host() {
+        true => "Keeps the replicas on two hosts, and turns off the scheduler's own spread.",
+        false => "Turns off the scheduler's own spread. A host cannot hold more replicas.",
+    };
+    deployment
+        .because(
+            "/spec/template/spec/affinity/podAffinity",
+            format!("Small servers share hosts, which leaves whole hosts for {larger}."),
+        )
+        .because_if_set(
+            "/spec/template/spec/affinity/podAntiAffinity/\
+            preferredDuringSchedulingIgnoredDuringExecution",
+            "The replicas prefer two hosts, so that one of them survives a failure.",
+        )
+        .because_if_set("/spec/template/spec/topologySpreadConstraints", limit)
 }
 
 /// Builds the StatefulSet for a workload with per-host volumes. Each pod keeps its volume and stays
@@ -334,7 +380,8 @@ fn spread(template: &Template) -> Option<Vec<TopologySpreadConstraint>> {
     }
 
     // Even a limit that is never reached turns off the default spread of kube-scheduler.
-    if let Some(limit) = packed_limit(template) {
+    if let Some(packed) = packed(template) {
+        let limit = if packed.prefers_own_host() { packed.room } else { packed.limit };
         let constraint = spread_constraint(template, HOSTNAME.into(), true);
         return Some(vec![TopologySpreadConstraint { max_skew: int(limit as i64), ..constraint }]);
     }
