@@ -34,6 +34,7 @@ EVPN = {
     },
 }
 ROCE = {"roce": {"kind": "roce", "fabric": PAIR + ", congestion {}"}}
+SONIC_PORTS = [f"Ethernet{lane}" for lane in range(0, 128, 4)]
 MANAGED = """fabric oob : ethernet { attach = all.management, leaf = sn2201 }
 network bmc { fabric = oob, cidr = 10.30.0.0/24, gateway = 10.30.0.1 }"""
 
@@ -149,11 +150,26 @@ def cumulus():
     check_loading("sn3700", "nvue.yaml", load_cumulus, CHANGES | EVPN | ROCE, accounts, management, {})
 
 
+def sonic_buffers(ports):
+    """The tables that `config qos reload` creates in the traditional buffer model."""
+    queues = {"0-2": "lossy", "3-4": "lossless", "5-6": "lossy"}
+    return {
+        "BUFFER_POOL": {"ingress_lossless_pool": {"mode": "dynamic", "type": "ingress"}},
+        "BUFFER_PG": {f"{port}|0": {"profile": "ingress_lossy_profile"} for port in ports},
+        "BUFFER_QUEUE": {
+            f"{port}|{numbers}": {"profile": f"egress_{kind}_profile"}
+            for port, (numbers, kind) in itertools.product(ports, queues.items())
+        },
+        "CABLE_LENGTH": {"AZURE": dict.fromkeys(ports, "5m")},
+    }
+
+
 def sonic():
     accounts = {"AAA": {"authentication": {"login": "local"}}}
     management = {"MGMT_INTERFACE": {"eth0|192.0.2.9/24": {"gwaddr": "192.0.2.1"}}}
-    ports = [f"Ethernet{lane}" for lane in range(0, 128, 4)]
+    ports = SONIC_PORTS
     defaults = {
+        **sonic_buffers(ports),
         "DEVICE_METADATA": {"localhost": {"hostname": "sonic", "hwsku": "mock"}},
         "PORT": {port: {"lanes": port[8:], "speed": "100000", "mtu": "9100", "admin_status": "up"} for port in ports},
         "PORT_QOS_MAP": {port: {"dscp_to_tc_map": "AZURE", "pfc_enable": "3,4"} for port in ports},
@@ -177,6 +193,50 @@ def sonic_without_iccpd():
     assert run_loader(machine, single).calls[-1] == "config reload -y"
 
 
+def sonic_without_buffers():
+    machine = Machine()
+    machine.prepare("provide docker; mark image-docker-iccpd; mkdir /etc/sonic")
+    files = {}
+    for priority in (3, 5):
+        change = {"kind": "roce", "fabric": f"{PAIR}, congestion {{ pfc_priority = {priority} }}"}
+        files[priority] = build(f"pfc{priority}", "as7726_32x", "config_db.json", change)
+    build("base", "as7726_32x", "config_db.json", {})
+
+    traditional = sonic_buffers(SONIC_PORTS)
+    dynamic = traditional | {"DEVICE_METADATA": {"localhost": {"buffer_model": "dynamic"}}}
+    computed = {"BUFFER_PG": {f"{port}|3-4": {"profile": "NULL"} for port in SONIC_PORTS}}
+    unused = {"CABLE_LENGTH": {"AZURE": dict.fromkeys(SONIC_PORTS, "0m")}}
+    fixed = {
+        "BUFFER_PG": {",".join(SONIC_PORTS) + "|5": {"profile": "[BUFFER_PROFILE|own]"}},
+        "BUFFER_PROFILE": {"own": {"xoff": "165888"}},
+    }
+    cases = [
+        ({}, 3, "no headroom"),
+        (traditional, 3, ""),
+        (traditional, 5, "a lossy profile"),
+        (traditional | unused, 3, "no headroom"),
+        (dynamic, 3, "no headroom"),
+        (dynamic | computed, 3, ""),
+        (dynamic | computed, 5, "no headroom"),
+        (fixed, 5, ""),
+        (fixed, 3, "no headroom"),
+    ]
+
+    saved = ROOT / "etc/sonic/config_db.json"
+    for config, priority, reason in cases:
+        machine.reset()
+        saved.write_text(json.dumps(config))
+        run = machine.run(f"/usr/bin/python3 -B /designs/base/load-switch.py {files[priority]}")
+        if not reason:
+            assert run.code == 0 and run.calls[-1] == "config reload -y", run.output
+            continue
+
+        assert run.code == 1 and f"priority {priority} on Ethernet" in run.output, run.output
+        assert reason in run.output, run.output
+        assert "config reload -y" not in run.calls and json.loads(saved.read_text()) == config
+        assert not (ROOT / "etc/aic/loaded-switch-file").exists()
+
+
 def eos():
     accounts = {"username admin role network-admin nopassword": {}}
     management = {"interface Management1": {"ip address dhcp": {}}}
@@ -188,5 +248,6 @@ TESTS = {
     "switch-cumulus": cumulus,
     "switch-sonic": sonic,
     "switch-sonic-without-iccpd": sonic_without_iccpd,
+    "switch-sonic-without-buffers": sonic_without_buffers,
     "switch-eos": eos,
 }
