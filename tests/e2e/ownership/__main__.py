@@ -37,6 +37,7 @@ main(
         "admission-administrator": functools.partial(admission.test_refusals, is_tenant=False),
         "admission-tenant": functools.partial(admission.test_refusals, is_tenant=True),
         "admission-recreated": admission.test_recreated,
+        "admission-zones": admission.test_zones,
         "admission-needs": admission.test_needs,
         "mlbatch-tenant": mlbatch.test_tenant,
         "ordinary-empty": ordinary.test_empty_cluster,

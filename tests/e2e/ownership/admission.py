@@ -100,6 +100,27 @@ def test_recreated():
     assert images() == ["example.com/job:2"]
 
 
+def test_zones():
+    """The scheduler would put all replicas on the nodes that have the label."""
+    zone = "topology.kubernetes.io/zone"
+    spread = "pool = gpus, replicas = 2, place { spread = zone }"
+    service = designs.SERVICE.replace("cpu ", f"{spread}, cpu ")
+    design = designs.design(service).replace("gpus = 2,", 'gpus = 2, zone = "z{index}",')
+    lab.build(design)
+    lab.start()
+    # A node outside the pool needs no label.
+    api.apply(api.new("v1", "Node", "other"))
+
+    sh("kubectl", "label", "nodes", "--all", f"{zone}-")
+    says(install(code=1), "No node has the labels and devices")
+
+    sh("kubectl", "label", "node", "a-0", f"{zone}=z0")
+    says(install(code=1), f"These nodes lack the label {zone}: a-1.", "every node of the pool")
+
+    sh("kubectl", "label", "node", "a-1", f"{zone}=z1")
+    install()
+
+
 def test_needs():
     lab.build(designs.design(designs.JOB, designs.TENANT))
     lab.start()
