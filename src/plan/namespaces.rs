@@ -52,11 +52,7 @@ impl Owner {
         };
 
         let (is_isolated, has_quota) = match self {
-            // In an existing namespace, the policies select only the pods of the workloads.
-            Self::Queue if design.is_left_to_owner(name) => {
-                (design.workloads.iter().any(|workload| workload.namespace == name), true)
-            }
-            Self::Queue => (true, true),
+            Self::Queue => (!design.has_only_stated_policies(name), true),
             Self::Workload => (true, false),
             Self::Volume => (false, false),
             Self::Chart | Self::Manifest => (false, false),

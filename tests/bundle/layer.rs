@@ -37,7 +37,7 @@ fn lines(bundle: &StringMap, suffix: &str) -> usize {
 #[test]
 fn a_layer_is_small_and_names_no_script_that_it_lacks() {
     let script = regex::Regex::new(r"(install|acceptance|ansible)/[\w-]+\.(sh|yml)").unwrap();
-    for design in [case("training"), case("server"), mig_layer()] {
+    for design in [case("training"), case("server"), case("roce"), mig_layer()] {
         let bundle = built(&design);
         let files = bundle.keys().filter(|path| !path.starts_with('.')).count();
         assert!(files <= 55 && lines(&bundle, "") <= 4000 && lines(&bundle, ".sh") <= 300);

@@ -361,3 +361,24 @@ fn replicas_on_one_host_are_told_the_planners_reason() {
     let found = finding(&packed_server(2, job), "AIC1037").expect("the job needs two hosts");
     assert!(format!("{found:?}").contains("no room for the jobs of queue `everyone`"), "{found:?}");
 }
+
+#[test]
+fn a_guests_workloads_keep_their_volumes_and_their_stated_protections() {
+    let design = format!(
+        "{LAYER}storage nas : nfs {{ server = \"nas.example.com:/export\", capacity = 9TB }}\n\
+        volume data {{ storage = nas, size = 1TB, access = read_write_many }}\n\
+        workload job : batch {{ {JOB}, mount {{ volume = data, path = \"/data\" }} }}"
+    );
+    let plain = build_bundle(&checked(&project(&design)));
+    assert_eq!(all_of(&plain, "PersistentVolumeClaim"), ["vision/data"]);
+    assert_eq!(all_of(&plain, "NetworkPolicy"), [""; 0]);
+
+    for (old, new) in [
+        ("mount {", "reaches { internet = false }, mount {"),
+        ("scheduler", "extras = [network_policies], scheduler"),
+    ] {
+        let stated = build_bundle(&checked(&with_edits(&project(&design), &[(old, new)])));
+        let policies = all_of(&stated, "NetworkPolicy");
+        assert!(policies.iter().any(|it| it.starts_with("vision/aic-default-deny")), "{new}");
+    }
+}

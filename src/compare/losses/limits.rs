@@ -11,7 +11,8 @@ struct Limit {
     is_in: fn(&World, &str) -> bool,
 }
 
-const LIMITS: [Limit; 3] = [
+const LIMITS: [Limit; 4] = [
+    Limit { without: "the workloads get no default denial", is_in: isolates_workloads },
     Limit { without: "no quota limits the PVCs", is_in: limits_claims },
     Limit { without: "nothing limits GPU pods without a queue", is_in: limits_gpus },
     Limit { without: "jobs get no default queue", is_in: has_default_queue },
@@ -35,6 +36,11 @@ pub fn removed([old, new]: &[World; 2]) -> Vec<String> {
         }
     }
     lines
+}
+
+/// The policy has this name only in an existing namespace. `openings` covers the others.
+fn isolates_workloads(world: &World, namespace: &str) -> bool {
+    world.get("NetworkPolicy", namespace, "aic-default-deny").is_some()
 }
 
 fn has_quota(world: &World, namespace: &str, is_wanted: fn(&str) -> bool) -> bool {

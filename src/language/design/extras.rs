@@ -184,6 +184,14 @@ impl Design {
         self.adds(addition) || self.adds(Addition::UserAccess)
     }
 
+    /// Whether a queue is a guest in the namespace, and `extras` does not ask for NetworkPolicies.
+    /// Their allow rules would add to those of the owner.
+    pub(crate) fn has_only_stated_policies(&self, namespace: &str) -> bool {
+        self.cluster.extras.is_none()
+            && self.has_queue_in(namespace)
+            && self.is_left_to_owner(namespace)
+    }
+
     /// Whether etcd and the CNI serve their metrics. An autoscaler must not restart them for that.
     pub(crate) fn monitors_platform(&self) -> bool {
         self.cluster.observability && self.adds(Addition::Alerts)

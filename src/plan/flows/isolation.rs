@@ -55,7 +55,7 @@ impl Isolation {
         }
 
         // The extra isolates every namespace that has a workload.
-        if design.adds(Addition::Isolation) {
+        if design.adds(Addition::Isolation) && !design.has_only_stated_policies(name) {
             return Self::default();
         }
 

@@ -97,7 +97,9 @@ fn other_caller_rows(c: &Compilation, gateway: &Gateway) -> impl Iterator<Item =
 
 /// The destinations of a workload, apart from DNS, the API server and its storage.
 fn egress_row(c: &Compilation, id: WorkloadId, workload: &Workload) -> String {
-    if !c.design.adds(Addition::Isolation) && !c.flows().limits_egress(workload) {
+    let has_default_policies = c.design.adds(Addition::Isolation)
+        && !c.design.has_only_stated_policies(&workload.namespace);
+    if !has_default_policies && !c.flows().limits_egress(workload) {
         return row([&workload.name, "not restricted by the bundle", "", "", ""]);
     }
 
