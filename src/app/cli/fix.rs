@@ -81,12 +81,18 @@ fn apply_until_stable(
     Ok(applied)
 }
 
+/// One edit of this rule gives a Secret to a queue's members, which only a person may decide.
+const SHARES_A_SECRET: &str = "AIC1117";
+
 /// The first fixes of all diagnostics together, then the safe ones, and then each fix alone.
 fn attempts(c: &Compilation, fixes: Fixes) -> Vec<Vec<(Span, String)>> {
     let mut all = vec![edits_of(&c.diagnostics, |fix| fix.safe)];
     if fixes == Fixes::All {
-        all.insert(0, edits_of(&c.diagnostics, |_| true));
-        let of_rules = c.diagnostics.iter().filter(|found| is_of_rule(found));
+        let mut automatic = c.diagnostics.clone();
+        automatic.retain(|found| found.code != SHARES_A_SECRET);
+
+        all.insert(0, edits_of(&automatic, |_| true));
+        let of_rules = automatic.iter().filter(|found| is_of_rule(found));
         all.extend(
             of_rules.flat_map(|found| &found.fixes).take(MAX_ROUNDS).map(|fix| fix.edits.clone()),
         );

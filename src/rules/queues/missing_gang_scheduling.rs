@@ -133,10 +133,13 @@ fn with_scheduler(mut diagnostic: Diagnostic, design: &Design) -> Diagnostic {
 /// Offers the queues that have quota in the workload's pool.
 fn with_queues(diagnostic: Diagnostic, design: &Design, workload: &Workload) -> Diagnostic {
     let pool = design.pool_of(workload);
-    let queues =
-        design.queues.iter().filter(|queue| pool.is_some_and(|id| queue.pools.contains(&id)));
-    let mut diagnostic =
-        diagnostic.suggest_any(queues.map(|queue| workload.at.edit("queue", queue.at.path())));
+    let private = super::private_in_queue::exposed_by_joining(design, workload);
+
+    // Joining a queue of other people would share the workload's private things with them.
+    let mut queues = Vec::from_iter(design.queues.iter());
+    queues.retain(|queue| private.is_none() && pool.is_some_and(|id| queue.pools.contains(&id)));
+    let mut diagnostic = diagnostic
+        .suggest_any(queues.iter().map(|queue| workload.at.edit("queue", queue.at.path())));
 
     // Only the owner of the namespaces can add a queue.
     if diagnostic.help.is_none() && design.cluster.supplier(Component::Namespaces).is_owner() {
@@ -145,13 +148,32 @@ fn with_queues(diagnostic: Diagnostic, design: &Design, workload: &Workload) -> 
         );
     }
 
+    if diagnostic.help.is_some() {
+        return diagnostic;
+    }
+    diagnostic = diagnostic.help(new_queue(design, workload));
+    match private {
+        Some(subject) => diagnostic.note(format!("the members of its queue can use {subject}")),
+        None => diagnostic,
+    }
+}
+
+fn new_queue(design: &Design, workload: &Workload) -> String {
     // A queue for all pools would also change how their servers are placed.
-    let fields = pool.map(|id| format!(" {{ pool = {} }}", design.pools[id].at.path()));
-    diagnostic.help.get_or_insert_with(|| {
-        format!(
-            "declare `queue jobs{}`, and set `queue = jobs` in this workload",
-            fields.unwrap_or_default()
-        )
-    });
-    diagnostic
+    let pool = design.pool_of(workload).map(|id| format!("pool = {}", design.pools[id].at.path()));
+    // Only the sole queue of a design has a default quota.
+    let gpus = workload.gpus.saturating_mul(workload.nodes);
+    let quota = (!design.queues.is_empty()).then(|| format!("gpus = {gpus}"));
+
+    let fields = Vec::from_iter(pool.into_iter().chain(quota)).join(", ");
+    let body = if fields.is_empty() { fields } else { format!(" {{ {fields} }}") };
+    let mut help = format!("declare `queue jobs{body}`, and set `queue = jobs` in this workload");
+
+    if let [only] = &Vec::from_iter(design.queues.iter())[..] {
+        help += &format!(
+            ". Queue `{}` is then no default, so state its `gpus`, and the `queue` of its jobs",
+            only.name
+        );
+    }
+    help
 }

@@ -1,4 +1,4 @@
-use crate::k8s::manifests::{Manifest, Object, kinds, references};
+use crate::k8s::manifests::{ASKED, Manifest, Object, kinds, references};
 use crate::language::design::{Addition, Design, Queue, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity, Span};
@@ -25,31 +25,37 @@ fn check(cx: &Context, report: &mut Report) {
     }
 
     for (_, workload, _) in cx.workloads() {
-        if workload.at.set("queue").is_some() || !design.has_queue_in(&workload.namespace) {
-            continue;
-        }
-
-        let queue = design.queues_in(&workload.namespace).next();
+        let queue = unstated_queue(design, workload, &workload.namespace);
         if let Some((queue, private)) = queue.zip(first_private(design, workload)) {
             report.push(shared(design, workload, queue, private));
         }
     }
 
     // A file that is only checked is a member's own job.
-    for manifest in cx.manifests.iter().filter(|manifest| manifest.survey.is_none()) {
-        report.extend(of_manifest(design, manifest));
+    for manifest in cx.manifests {
+        if manifest.survey.is_none() && design.workloads[manifest.workload].at.path() != ASKED {
+            report.extend(of_manifest(design, manifest));
+        }
     }
+}
+
+/// A queue of the namespace, unless the workload states one of them. Queues that share a namespace
+/// also share its contents.
+fn unstated_queue<'a>(design: &'a Design, workload: &Workload, name: &str) -> Option<&'a Queue> {
+    let stated = workload.at.set("queue").and(workload.queue).map(|id| &design.queues[id]);
+    let is_stated = stated.is_some_and(|queue| queue.namespaces.iter().any(|it| it == name));
+    if is_stated { None } else { design.queues_in(name).next() }
 }
 
 /// The objects of a manifest choose their namespaces, so no edit of the design moves them.
 fn of_manifest(design: &Design, manifest: &Manifest) -> Option<Diagnostic> {
     let workload = &design.workloads[manifest.workload];
-    if workload.at.set("queue").is_some() || !workload.sound {
+    if !workload.sound {
         return None;
     }
 
     for object in &manifest.objects {
-        let Some(queue) = design.queues_in(&object.home).next() else { continue };
+        let Some(queue) = unstated_queue(design, workload, &object.home) else { continue };
         // The label states the queue, as the field does.
         let is_queued =
             manifest.objects.iter().any(|it| it.home == object.home && it.queue().is_some());
@@ -74,6 +80,12 @@ fn private_part(object: &Object) -> Option<Private> {
     Some(Private { subject: format!("the Secret `{}`", secret.as_str()), at: secret.span })
 }
 
+/// What the members of a queue could use if the workload joined it.
+pub(super) fn exposed_by_joining(design: &Design, workload: &Workload) -> Option<String> {
+    let private = first_private(design, workload)?;
+    design.adds(Addition::UserAccess).then_some(private.subject)
+}
+
 /// Whether the workload has followed this rule's help, and taken a namespace of its own.
 pub(super) fn is_kept_apart(design: &Design, workload: &Workload) -> bool {
     design.adds(Addition::UserAccess)
@@ -93,6 +105,9 @@ fn first_private(design: &Design, workload: &Workload) -> Option<Private> {
     if let Some(account) = &workload.service_account {
         return private(format!("the ServiceAccount `{account}`"), "service_account");
     }
+    if let Some(private) = in_pod_blocks(workload) {
+        return Some(private);
+    }
     // The gateway reads the keys of its clients from the workload's namespace.
     if let Some(name) = design.routes_to(workload).iter().find_map(|route| route.secret()) {
         return private(format!("the Secret `{name}`"), "namespace");
@@ -108,6 +123,19 @@ fn first_private(design: &Design, workload: &Workload) -> Option<Private> {
         volume.existing.is_some() && !volume.namespaces.contains(&workload.namespace)
     })?;
     private(format!("the volume `{}`", volume.name), "mount")
+}
+
+/// A `pod` block can name them in every way that Kubernetes has.
+fn in_pod_blocks(workload: &Workload) -> Option<Private> {
+    let parts = workload.parts();
+    for block in parts.iter().flat_map(|part| part.pod_blocks()) {
+        let mut targets = references::find(block.value, None).into_iter();
+        if let Some(target) = targets.find(|it| matches!(it.kind, "Secret" | "ServiceAccount")) {
+            let subject = format!("the {} `{}`", target.kind, target.name.as_str()?);
+            return Some(Private { subject, at: block.span("") });
+        }
+    }
+    None
 }
 
 fn shared(design: &Design, workload: &Workload, queue: &Queue, private: Private) -> Diagnostic {
