@@ -33,6 +33,7 @@ fn nothing_private_enters_a_namespace_with_roles_by_default() {
         r#"pull_secrets = ["registry"]"#,
         r#"service_account = "cleaner""#,
         "reaches { networks = 10.9.0.0/24 }",
+        r#"pod { imagePullSecrets = [{ name = "registry" }] }"#,
         r#"mount { volume = whole, path = "/all" }"#,
     ] {
         let files = with_job(private);
@@ -258,6 +259,9 @@ fn a_member_reaches_no_file_port_of_a_server_that_has_only_a_name() {
         assert!(is_open(&files, "TCP", port), "{port}");
     }
 
+    let moved = with_edits(&files, &[("9TB", r#"9TB, options = ["port=12049,mountport=65535"]"#)]);
+    assert!(!is_open(&moved, "TCP", 12049) && is_open(&moved, "TCP", 12050));
+
     let without_roles = with_edits(&files, &[("dns =", "extras = [network_policies], dns =")]);
     assert!(is_open(&without_roles, "TCP", 2049));
 }
@@ -381,4 +385,59 @@ fn a_guests_workloads_keep_their_volumes_and_their_stated_protections() {
         let policies = all_of(&stated, "NetworkPolicy");
         assert!(policies.iter().any(|it| it.starts_with("vision/aic-default-deny")), "{new}");
     }
+}
+
+#[test]
+fn a_stated_queue_does_not_cover_the_namespace_of_another() {
+    let job = with_job(r#"queue = students, namespace = "guests", secret { name = "db" }"#);
+    let files = with_edits(&job, &[("{ gpus = 6 }", "{ gpus = 4 }\nqueue guests { gpus = 2 }")]);
+    assert!(finding(&files, "AIC1117").unwrap().message.contains("queue `guests`"));
+}
+
+#[test]
+fn no_automatic_fix_shares_a_secret() {
+    for fields in ["", r#", pool = gpus, namespace = "apart""#] {
+        let job = format!("training {{ nodes = 2, secret {{ name = \"db\" }}{fields},");
+        let files = with_edits(&with_job("args = []"), &[("batch {", &job)]);
+
+        let dir = directory(&[]);
+        write_files(dir.path(), &files);
+        aic(dir.path(), &["check", "--fix=all"]);
+        let fixed = std::fs::read_to_string(dir.path().join("cluster.aic")).unwrap();
+        assert!(!fixed.contains("queue = students"), "{fixed}");
+    }
+}
+
+#[test]
+fn a_members_copy_of_a_template_passes_the_check() {
+    let dir = directory(&[]);
+    write_files(dir.path(), &with_job("replicas = 0"));
+    let (_, job, _) = aic(dir.path(), &["job", "job"]);
+    std::fs::write(dir.path().join("job.yaml"), job).unwrap();
+
+    let (code, out, errors) = aic(dir.path(), &["check", "job.yaml"]);
+    assert_eq!(code, 0, "{out}{errors}");
+}
+
+#[test]
+fn roles_in_an_existing_namespace_leave_a_file_server_open() {
+    let design = format!(
+        "{LAYER}storage nas : nfs {{ server = \"nas.example.com:/export\", capacity = 9TB }}"
+    );
+    let has_warning = |files: &StringMap| {
+        checked(files).diagnostics.iter().any(|found| found.message.contains("outside a mount"))
+    };
+    let with_roles = ("scheduler", "extras = [users], scheduler");
+    assert!(has_warning(&with_edits(&project(&design), &[with_roles])));
+    assert!(!has_warning(&project(&design)));
+}
+
+#[test]
+fn granting_roles_reports_the_closed_ports_once() {
+    let with_roles = with_job("args = []");
+    let without = with_edits(&with_roles, &[("dns =", "extras = [network_policies], dns =")]);
+    let [old, new] = [without, with_roles].map(|files| build_bundle(&checked(&files)));
+
+    let losses = serde_json::to_string(&compared(&old, &new).losses).unwrap();
+    assert!(losses.contains("the ports of NFS") && !losses.contains("some ports"), "{losses}");
 }

@@ -377,6 +377,11 @@ impl<'a> Network<'a> {
 
     fn lost_flow<'p>(&self, client: &End<'p, 'a>, server: &End<'p, 'a>) -> Option<Flow> {
         let grants = [OLD, NEW].map(|age| self.between(client, server, age));
+        // `file_ports` reports this once, and names its cause.
+        if super::file_ports::are_all_that_closes(&grants) {
+            return None;
+        }
+
         let pods = if let End::Pods(party) = server { party.pods } else { None };
         let servers = pods.map_or([None, None], |pods| pods.map(Some));
         let declared = servers.map(declared_ports);

@@ -14,6 +14,7 @@ mod event;
 #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI upgrades"))]
 mod extras;
 mod facts;
+mod file_ports;
 mod flows;
 mod grants;
 mod hosts;
@@ -90,6 +91,7 @@ pub(super) fn between(
     losses.extend(installer::loss(old, new));
     losses.extend(pod_network::loss(old, new));
     losses.extend(metrics::loss(old, new));
+    losses.extend(file_ports::loss(old, new));
     losses.extend(flows::losses(old, new));
     // Within a topic, what is gone comes before what is reduced.
     losses.order_by_key(|lost| (lost.topic.clone(), lost.new.is_some()));

@@ -7,7 +7,8 @@
 use std::ops::RangeInclusive;
 
 use super::Port;
-use crate::language::design::{Design, StorageWord};
+use crate::language::design::{Design, Storage, StorageWord};
+use crate::support::base::compact::set_of;
 
 type Ports = RangeInclusive<u16>;
 
@@ -35,6 +36,7 @@ pub(super) fn all_except_file_protocols(design: &Design) -> Vec<Port> {
             StorageWord::Weka => both.push(WEKA),
             _ => {}
         }
+        both.extend(stated_ports(storage).map(|port| port..=port));
     }
     let tcp = [&both[..], &SMB, &[LUSTRE]].concat();
 
@@ -44,28 +46,27 @@ pub(super) fn all_except_file_protocols(design: &Design) -> Vec<Port> {
     ports
 }
 
-/// The ranges outside `closed`. Each port of `starts` begins a new one.
-fn around(closed: Vec<Ports>, starts: &[u16]) -> Vec<Ports> {
-    let mut gaps = Vec::from_iter(
-        closed
-            .iter()
-            .map(|range| Gap { last_before: range.start() - 1, first_after: range.end() + 1 }),
-    );
-    gaps.extend(starts.iter().map(|&start| Gap { last_before: start - 1, first_after: start }));
-    gaps.sort_unstable();
-    gaps.dedup();
-
-    let (mut ranges, mut first) = (Vec::new(), 1);
-    for gap in gaps {
-        ranges.push(first..=gap.last_before);
-        first = gap.first_after;
-    }
-    ranges.push(first..=u16::MAX);
-    ranges
+/// The mount options of NFS and SMB can move the server's ports.
+fn stated_ports(storage: &Storage) -> impl Iterator<Item = u16> {
+    let lists = storage.file_server().into_iter().flat_map(|server| &server.options);
+    lists.flat_map(|list| list.split(',')).filter_map(|option| match option.split_once('=')? {
+        ("port" | "mountport", number) => number.parse().ok(),
+        _ => None,
+    })
 }
 
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Gap {
-    last_before: u16,
-    first_after: u16,
+/// The ranges outside `closed`. Each port of `starts` begins a new one.
+fn around(closed: Vec<Ports>, starts: &[u16]) -> Vec<Ports> {
+    let is_open = |port: &u16| *port > 0 && !closed.iter().any(|range| range.contains(port));
+
+    let after_closed = closed.iter().filter_map(|range| range.end().checked_add(1));
+    let firsts = set_of(after_closed.chain(starts.iter().copied()).chain([1]).filter(is_open));
+    let limits = set_of(closed.iter().map(|range| *range.start()).chain(starts.iter().copied()));
+
+    let mut ranges = Vec::new();
+    for first in firsts {
+        let next_limit = limits.iter().find(|limit| **limit > first);
+        ranges.push(first..=next_limit.map_or(u16::MAX, |limit| limit - 1));
+    }
+    ranges
 }

@@ -9,8 +9,8 @@ use crate::k8s::manifests::selectors::selects;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::shutdown::PRE_STOP;
 use crate::language::design::{
-    Access, Capability, Component, Distribution, Engine, GatewayController, PodSecurity, Scheduler,
-    Suggest as _,
+    Access, Capability, Component, Distribution, Engine, GatewayController, PodSecurity, Queue,
+    Scheduler, Suggest as _,
 };
 use crate::plan::addons::operators::{kueue, prometheus};
 use crate::plan::flows::Isolated;
@@ -460,7 +460,35 @@ pub fn late_policies(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
             .at(promise.queue?.at.head, "gives its members a Role")
             .why("an open connection survives, and NFS trusts the user ID that a client sends")
             .help(help)
-            .or("list the cluster's `extras` without `users`, if nobody needs a Role")
+            .or(format!("{}, if nobody needs a Role", without_roles(cx)))
             .or("allow this check if the server authenticates its clients, as with Kerberos"),
+    )
+}
+
+/// The edit after which the bundle grants no Role.
+fn without_roles(cx: &Context) -> &'static str {
+    let has_members = |queue: &Queue| !queue.groups.is_empty() || !queue.users.is_empty();
+    if cx.design.cluster.login.is_some() {
+        "remove `login`"
+    } else if cx.design.queues.iter().any(has_members) {
+        "remove the queues' `groups` and `users`"
+    } else {
+        "list the cluster's `extras` without `users`"
+    }
+}
+
+pub fn unselected_members(cx: &Context, promise: &Promise) -> Option<Diagnostic> {
+    let mut namespaces = cx.design.queue_namespaces();
+    let name = namespaces.find(|name| cx.design.cluster.has_namespace(name))?;
+
+    // The owner can have policies that the design does not know.
+    let reason = format!("no NetworkPolicy selects their pods in the existing namespace `{name}`");
+    Some(
+        promise
+            .doubted(&reason)
+            .with_severity(Severity::Warning)
+            .at(cx.design.queues_in(name).next()?.at.field("namespace"), "exists already")
+            .help("let the bundle create the namespace")
+            .or("close the ports of the file protocols there yourself, and allow this check"),
     )
 }

@@ -153,7 +153,7 @@ const GUARANTEES: [Guarantee; 13] = [
         severity: Severity::Error,
         promises: promises::file_servers,
         enforced_by: &[],
-        relies_on_no: &[late_policies],
+        relies_on_no: &[late_policies, unselected_members],
     },
 ];
 

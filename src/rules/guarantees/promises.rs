@@ -260,8 +260,8 @@ pub fn file_servers<'a>(cx: &Context<'a>) -> Vec<Promise<'a>> {
     }
 
     let failure = format!(
-        "the members of queue `{}` can reach the server of storage `{}` outside a mount",
-        queue.name, storage.name
+        "the members of a queue can reach the server of storage `{}` outside a mount",
+        storage.name
     );
     let promise = Promise::of_queue(queue, queue.default_namespace(), "", storage.at.head);
     vec![Promise { failure, ..promise }]

@@ -75,7 +75,11 @@ pub(super) fn table(page: &Page) -> String {
     add_row("**In no quota**", rest.map(|rest| rest.filter(|rest| *rest > 0)).collect());
     add_row("Total in the pools", scopes.iter().map(|scope| Some(scope.total)).collect());
 
-    let text = table.text("queue") + &bypassed(c);
+    let text = table.text("queue");
+    if let Some(sentence) = bypassed(c) {
+        return text + &sentence;
+    }
+
     let mut borrowed = Vec::new();
     for allowance in queues.iter().flat_map(|view| &view.allowances) {
         if let Allowance::Quota { borrow, .. } = allowance {
@@ -90,18 +94,17 @@ pub(super) fn table(page: &Page) -> String {
 }
 
 /// Names the namespaces in which nothing makes a pod join a queue.
-fn bypassed(c: &Compilation) -> String {
+fn bypassed(c: &Compilation) -> Option<String> {
     let mut names = Vec::from_iter(c.nodes.admission.namespaces.keys());
     names.retain(|name| !c.design.may_limit_namespace(name));
-    if names.is_empty() {
-        return String::new();
-    }
 
-    format!(
-        "\n**The quota can be bypassed in {}.** The bundle leaves an existing namespace to its \
-        owner, so a pod that names no queue is not counted.\n",
-        some_of(&codes(names))
-    )
+    (!names.is_empty()).then(|| {
+        format!(
+            "\n**The quota can be bypassed in {}.** The bundle leaves an existing namespace to its \
+            owner, so a pod that names no queue is not counted.\n",
+            some_of(&codes(names))
+        )
+    })
 }
 
 /// The queues with the allowances that their final objects give them.
