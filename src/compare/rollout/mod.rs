@@ -50,6 +50,7 @@ mod taints;
 mod tenants;
 mod upgrade;
 mod waits;
+mod writers;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -311,6 +311,7 @@ impl<'a> Rollout<'a> {
         let mut task = Task::new("Workloads", &changes);
         task.events.push(Event::Apply);
         task.effects.extend(self.effects_of_waits());
+        task.effects.extend(self.outage_of_old_writers());
         let displaced = self.displaced(Folder::Workloads);
         task.changes.extend(displaced.iter().map(|change| change.deployed_name().to_owned()));
 
@@ -332,6 +333,7 @@ impl<'a> Rollout<'a> {
 
         let claim_users = &self.comparison.claim_users;
         let mut deletions = self.delete_old_gpu_servers();
+        deletions.extend(self.stop_old_writers());
         for change in in_place {
             if matches!(change.disruption(), Impact::Recreate | Impact::JobRestart) {
                 deletions.extend(self.last_checkpoint(change));

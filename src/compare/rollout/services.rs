@@ -138,7 +138,9 @@ impl<'a> Rollout<'a> {
     /// What to do if a new server needs the volume of one that it replaces, and that still runs.
     pub(super) fn announce_handover(&self, stopped: &BTreeSet<String>) -> Option<Action> {
         let mut servers = self.replaced_servers();
-        servers.retain(|id| !stopped.contains(&id.to_string()));
+        let writers =
+            Vec::from_iter(self.old_writers().into_iter().filter_map(Change::deployed_id));
+        servers.retain(|id| !stopped.contains(&id.to_string()) && !writers.contains(id));
 
         let scale = |object| format!("kubectl scale {object} --replicas=0");
         let commands = Vec::from_iter(servers.into_iter().filter_map(arguments).map(scale));

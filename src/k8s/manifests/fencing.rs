@@ -15,6 +15,12 @@ pub(crate) fn deletes_dead_pods(design: &Design, manifests: &[Manifest]) -> bool
         return false;
     }
 
+    // The pods of a chart are unknown, so one of them can mount a volume of each storage.
+    let mut storages = design.storages.ids().into_iter();
+    if design.own_charts().next().is_some() && storages.any(|id| lacks_fence(design, id)) {
+        return false;
+    }
+
     let generated = design.workloads.iter().map(|workload| {
         Vec::from_iter(workload.mounts.iter().map(|it| of_volume(&design.volumes[it.volume])))
     });
@@ -28,11 +34,17 @@ pub(crate) fn deletes_dead_pods(design: &Design, manifests: &[Manifest]) -> bool
 fn is_partly_fenced(design: &Design, claims: &[Claim]) -> bool {
     let fences = |storage: StorageId| design.storages[storage].driver().lifecycle.fences;
     let needs_fence = |(storage, access): (StorageId, Access)| {
-        access.is_single_node() && !fences(storage) && !design.storages[storage].is_of_one_host()
+        access.is_single_node() && lacks_fence(design, storage)
     };
 
     claims.iter().flatten().any(|(storage, _)| fences(*storage))
         && claims.iter().any(|claim| claim.is_none_or(needs_fence))
+}
+
+/// Whether a pod on another host can mount a volume that the pod of a dead host still writes to.
+fn lacks_fence(design: &Design, id: StorageId) -> bool {
+    let storage = &design.storages[id];
+    !storage.driver().lifecycle.fences && !storage.is_of_one_host()
 }
 
 fn of_volume(volume: &Volume) -> Claim {

@@ -24,6 +24,7 @@ pub(crate) mod templates;
 pub(crate) mod tree;
 pub mod validate;
 pub(crate) mod volumes;
+pub(crate) mod writers;
 pub mod yaml;
 
 use std::sync::Arc;
@@ -65,6 +66,11 @@ pub struct Manifest {
 }
 
 impl Manifest {
+    /// Whether the bundle contains the file. Other files are only checked.
+    pub(crate) fn is_delivered(&self, design: &Design) -> bool {
+        self.survey.is_none() && design.workloads[self.workload].at.path() != ASKED
+    }
+
     /// Whether the objects are checked without a design.
     pub(crate) fn has_no_design(&self) -> bool {
         self.survey.as_ref().is_some_and(|survey| !survey.has_design)

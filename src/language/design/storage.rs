@@ -160,6 +160,13 @@ impl Design {
         if is_single_pod { Access::ReadWriteOncePod } else { Access::ReadWriteOnce }
     }
 
+    /// The first workload whose PVC of a volume is deleted with the pod if it is `per_host`. Only
+    /// a StatefulSet keeps the PVC of each pod.
+    pub(crate) fn short_lived_user(&self, id: VolumeId) -> Option<&Workload> {
+        self.workloads_mounting(id)
+            .find(|user| !user.is_served() || user.parts().iter().any(|part| part.nodes > 1))
+    }
+
     /// Whether the pods of a job claim the volume, so that no later pod uses its data.
     pub(crate) fn is_scratch(&self, id: VolumeId) -> bool {
         self.volumes[id].per_host && self.workloads_mounting(id).any(|user| !user.is_served())
@@ -417,7 +424,9 @@ shape! {
             `ceph.shared`.";
         required size: Bytes, "Size of each PVC.";
         required access: Access, "Access mode.";
-        default per_host: Bool = "false", "Create one PVC per host, for local storage.";
+        default per_host: Bool = "false", "Create one PVC per pod, for local storage. A server on \
+            one node keeps its PVC. **In a job or a multi-node server, the PVC is deleted with the \
+            pod.**";
         optional filled_from: Of<Volume>,
             "Source volume to cache. Each pod copies the source into this volume \
                 before it starts.";

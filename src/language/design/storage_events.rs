@@ -67,12 +67,18 @@ impl Design {
     /// Whether the pod of a service must be gone before its successor starts. Kubernetes itself
     /// ensures that only across nodes, and only for volumes that are attached.
     pub(crate) fn is_single_writer(&self, workload: &Workload) -> bool {
-        let is_own = |volume: &Volume| volume.access == Access::ReadWriteOnce && !volume.per_host;
-        let mut mounts = workload.mounts.iter();
-
         workload.is_served()
             && workload.most_pods() <= 1
-            && mounts.any(|mount| is_own(&self.volumes[mount.volume]) && self.is_writable(mount))
+            && self.guarded_volumes(workload).next().is_some()
+    }
+
+    /// The ReadWriteOnce volumes that a workload can write to, and that outlive its pods.
+    pub(crate) fn guarded_volumes<'a>(
+        &'a self,
+        workload: &'a Workload,
+    ) -> impl Iterator<Item = &'a Volume> {
+        let volumes = self.written_volumes(workload);
+        volumes.filter(|volume| volume.access == Access::ReadWriteOnce && !volume.per_host)
     }
 
     /// The first Longhorn storage, if Prometheus reads the state of its volumes.

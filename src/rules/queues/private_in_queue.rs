@@ -1,4 +1,4 @@
-use crate::k8s::manifests::{ASKED, Manifest, Object, kinds, references};
+use crate::k8s::manifests::{Manifest, Object, kinds, references};
 use crate::language::design::{Addition, Design, Queue, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity, Span};
@@ -32,10 +32,8 @@ fn check(cx: &Context, report: &mut Report) {
     }
 
     // A file that is only checked is a member's own job.
-    for manifest in cx.manifests {
-        if manifest.survey.is_none() && design.workloads[manifest.workload].at.path() != ASKED {
-            report.extend(of_manifest(design, manifest));
-        }
+    for manifest in cx.manifests.iter().filter(|manifest| manifest.is_delivered(design)) {
+        report.extend(of_manifest(design, manifest));
     }
 }
 

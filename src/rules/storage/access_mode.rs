@@ -1,8 +1,9 @@
 use std::collections::BTreeMap;
 
+use super::short_lived_volume::suggest_per_host;
 use super::{claims, is_single_node, kind_of};
 use crate::language::design::{
-    Access, Edit, Mount, PartKind, Storage, StorageKind, StorageWord, Suggest as _, Volume,
+    Access, Design, Mount, PartKind, Storage, StorageKind, StorageWord, Suggest as _, Volume,
     Workload,
 };
 use crate::plan::nodes::placement::volumes::{SharedClaim, Sharing};
@@ -72,7 +73,7 @@ fn check_volume(cx: &Context, volume: &Volume) -> Option<Diagnostic> {
     let storage = &cx.design.storages[volume.storage];
     let is_provisioned = volume.host.is_none() && cx.design.existing_claim(volume).is_none();
     if is_provisioned && !supports(storage, volume.part, volume.access) {
-        return Some(unsupported(volume, storage));
+        return Some(unsupported(cx.design, volume, storage));
     }
     check_ceph(volume, storage)
 }
@@ -145,7 +146,7 @@ fn concurrent_pods(workload: &Workload) -> i64 {
     (workload.nodes * workload.replicas).saturating_mul(factor)
 }
 
-fn unsupported(volume: &Volume, storage: &Storage) -> Diagnostic {
+fn unsupported(design: &Design, volume: &Volume, storage: &Storage) -> Diagnostic {
     let diagnostic = RULE
         .diagnostic(format!(
             "volume `{}` requests access mode `{}`, which storage `{}` does not support",
@@ -171,14 +172,8 @@ fn unsupported(volume: &Volume, storage: &Storage) -> Diagnostic {
     if volume.at.manifest_kind.is_some() {
         return diagnostic.help("use ReadWriteOnce with one PVC per pod, or a shared file system");
     }
-    let per_host = volume.at.edit("access", "read_write_once").and(per_host(volume));
-    diagnostic.suggest(per_host.noting(SEPARATE_COPIES)).or("use a shared file system")
-}
-
-const SEPARATE_COPIES: &str = "each host gets a volume of its own";
-
-fn per_host(volume: &Volume) -> Edit<'_> {
-    volume.at.edit("per_host", true)
+    let access = volume.at.edit("access", "read_write_once");
+    suggest_per_host(diagnostic, design, volume, Some(access)).or("use a shared file system")
 }
 
 fn multi_attach(
@@ -193,17 +188,21 @@ fn multi_attach(
         && (storage.is_of_one_host() || storage.word() == StorageWord::External);
     let can_share = volume.at.manifest_kind.is_none() && sharable_access(cx, volume).is_some();
 
-    RULE.diagnostic(format!(
-        "{subject} mounts volume `{}` in {pods} pods, but the access mode is `{}`",
-        volume.name,
-        volume.at.access_mode(volume.access)
-    ))
-    .at(volume.at.field("access"), "allows one node at a time")
-    .at(mount, format!("{pods} pods on multiple nodes"))
-    .why("the second pod stays in ContainerCreating with a Multi-Attach error")
-    .suggest(can_share.then(|| volume.at.edit("access", "read_write_many")))
-    .suggest(is_local.then(|| per_host(volume).noting(SEPARATE_COPIES)))
-    .or(volume.at.by_syntax(
+    let mut found = RULE
+        .diagnostic(format!(
+            "{subject} mounts volume `{}` in {pods} pods, but the access mode is `{}`",
+            volume.name,
+            volume.at.access_mode(volume.access)
+        ))
+        .at(volume.at.field("access"), "allows one node at a time")
+        .at(mount, format!("{pods} pods on multiple nodes"))
+        .why("the second pod stays in ContainerCreating with a Multi-Attach error")
+        .suggest(can_share.then(|| volume.at.edit("access", "read_write_many")));
+
+    if is_local {
+        found = suggest_per_host(found, cx.design, volume, None);
+    }
+    found.or(volume.at.by_syntax(
         "use a shared file system",
         "use ReadWriteMany on a shared file system, or one PVC per pod",
     ))

@@ -35,7 +35,8 @@ pub(in crate::rules) fn lost_with_host(cx: &Context, promise: &Promise) -> Optio
     let (field, label, help) = if storage.is_of_one_host() {
         ("storage", format!("`{}` storage is node-local", storage.word()), suggest_storage(cx))
     } else if volume.per_host {
-        ("per_host", "each host has its own volume".into(), "remove `per_host`".into())
+        let help = "remove `per_host`, and use `read_write_many` on a shared file system";
+        ("per_host", "each pod's volume is deleted with it".into(), help.into())
     } else {
         return None;
     };
@@ -129,11 +130,12 @@ fn check_manifest(program: &Program) -> Option<Diagnostic> {
     let volume = pods
         .node
         .named("spec.volumes", mount.str("name"))
-        .filter(|volume| volume.get("emptyDir").is_some())?;
+        .and_then(|volume| volume.get("emptyDir").or(volume.get("ephemeral")).and(Some(volume)))?;
+    let source = if volume.has("ephemeral") { "ephemeral" } else { "emptyDir" };
 
     Some(
         RULE.diagnostic_at(
-            volume.span_at("emptyDir"),
+            volume.span_at(source),
             format!(
                 "{} writes checkpoints to `{}`, which is deleted with the pod",
                 program.name,

@@ -22,6 +22,8 @@ pub(super) mod pinned_volume;
 pub(super) mod public_registry;
 pub(super) mod restore_time;
 pub(super) mod second_ceph;
+mod second_writer;
+mod short_lived_volume;
 pub(super) mod split_volume;
 pub(super) mod stale_listing;
 pub(super) mod storage_demand;
@@ -73,6 +75,8 @@ pub static RULES: &[&Rule] = &[
     &unused_volume::RULE,
     &existing_data::RULE,
     &default_storage::RULE,
+    &second_writer::RULE,
+    &short_lived_volume::RULE,
 ];
 
 /// Returns the workloads that write checkpoints, with their checkpoint settings.

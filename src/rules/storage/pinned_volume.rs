@@ -1,6 +1,6 @@
 use super::{is_single_node, mounted};
 use crate::k8s::manifests::kinds;
-use crate::language::design::{Design, Pool, Storage, Suggest as _, Volume, Workload};
+use crate::language::design::{Design, Pool, Storage, Volume, Workload};
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::{Check::Plain, Context, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};
@@ -49,7 +49,7 @@ fn diagnostic(
     storage: &Storage,
 ) -> Diagnostic {
     let others = pool.hosts.len() - 1;
-    RULE.diagnostic(format!(
+    let found = RULE.diagnostic(format!(
         "workload `{}` is pinned to the node where it first runs, because volume `{}` is \
         node-local",
         workload.name, volume.name
@@ -57,9 +57,9 @@ fn diagnostic(
     .at(volume.at.field("storage"), format!("storage `{}` uses local disks", storage.name))
     .at(workload.mount_span(|id| design.volumes[id].name == volume.name), "mounted here")
     .at(pool.at.field("hosts"), format!("the pod cannot move to {others} of these hosts"))
-    .why("if that node is full or fails, the pod stays Pending: \"volume node affinity conflict\"")
-    .suggest(volume.at.edit("per_host", true).noting("for a cache"))
-    .or("use a shared file system for persistent data")
+    .why("if that node is full or fails, the pod stays Pending: \"volume node affinity conflict\"");
+    super::short_lived_volume::suggest_per_host(found, design, volume, None)
+        .or("use a shared file system for persistent data")
 }
 
 /// Reports a GPU service in a manifest that uses a local PVC although the design has shared

@@ -1,11 +1,12 @@
 //! Reads from a bundle's objects how each server behaves in a drain and in an update.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
 use crate::k8s::manifests::bundled::Object;
 use crate::k8s::manifests::tree::Tree as _;
+use crate::k8s::manifests::writers::ALL_NODES;
 use crate::k8s::manifests::{selectors, templates};
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::folder::Folder;
@@ -29,6 +30,12 @@ pub(crate) struct Server {
     pub(super) skew: Option<usize>,
     pub(super) has_one_per_host: bool,
     pub(super) has_own_volumes: bool,
+    /// The PVCs that its pods mount.
+    pub claims: BTreeSet<String>,
+    /// Whether its new pod waits until every other writer of these PVCs is gone.
+    pub is_fenced: bool,
+    /// The labels that select its pods, as `kubectl --selector` takes them.
+    pub selector: String,
     pub update: Update,
     /// The `maxUnavailable` of a Deployment's update.
     pub(super) max_unavailable: Value,
@@ -148,7 +155,9 @@ impl Server {
                 && constraint["whenUnsatisfiable"] == "DoNotSchedule"
         });
         let apart = &pod["affinity"]["podAntiAffinity"];
-        let mut apart = apart["requiredDuringSchedulingIgnoredDuringExecution"].items();
+        let apart = &apart["requiredDuringSchedulingIgnoredDuringExecution"];
+        let claims = pod.find("volumes.*.persistentVolumeClaim.claimName");
+        let selector = Vec::from_iter(labels(pod_labels).map(|pair| pair.join("=")));
 
         Some(Self {
             replicas: minimum.is_none().then_some(fewest),
@@ -158,11 +167,14 @@ impl Server {
             skew: by_host
                 .and_then(|constraint| constraint["maxSkew"].as_u64())
                 .map(|skew| skew as usize),
-            has_one_per_host: apart.any(|term| {
+            has_one_per_host: apart.items().any(|term| {
                 term["topologyKey"] == HOSTNAME
                     && selectors::selects(&term["labelSelector"], |key| pod_labels[key].as_str())
             }),
             has_own_volumes: spec["volumeClaimTemplates"].is_array(),
+            claims: claims.into_iter().map(|name| name.string().to_owned()).collect(),
+            is_fenced: apart.items().any(|term| term["topologyKey"] == ALL_NODES),
+            selector: selector.join(","),
             update: Update::of(object, fewest as usize),
             max_unavailable: spec["strategy"]["rollingUpdate"]["maxUnavailable"].clone(),
         })

@@ -7,6 +7,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::k8s::manifests::fencing;
 use crate::k8s::manifests::volumes::{access_of, storage_of_claim};
+use crate::k8s::manifests::writers::Writers;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Manifest, Object, Pods, volumes};
 use crate::language::design::{Component, Design, FabricId, HostId, PoolRole, StorageId, Workload};
@@ -146,6 +147,10 @@ impl Claims {
                 if let Some((object, pods)) = templates.next() {
                     claims.add_template(design, &named, object, pods, &mut user);
                     user.note_volumes(design, manifests, object, pods);
+
+                    let is_fenced = manifest.is_some_and(|it| it.is_delivered(design));
+                    let writers = Writers { design, manifests };
+                    user.is_single_writer = is_fenced && !writers.guarded_claims(object).is_empty();
                 }
                 claims.users.push(user);
             }

@@ -121,6 +121,9 @@ impl Recoveries {
         for user in claims.users.iter_mut().filter(|user| user.is_single_writer) {
             // A patch or a `pod` block can remove what makes the next pod wait.
             let Some(Owner::Workload(id, _)) = user.owner else { continue };
+            if Manifest::of(objects.manifests, id).is_some() {
+                continue;
+            }
             let object = index.with_pods(
                 Controller::Deployment,
                 &design.workloads[id].namespace,

@@ -5,7 +5,7 @@ use k8s_openapi::api::apps::v1::{
     StatefulSetSpec,
 };
 use k8s_openapi::api::core::v1::{
-    Container, PodAffinityTerm, PodAntiAffinity, PodTemplateSpec, Service, ServicePort,
+    Container, PodAffinityTerm, PodAntiAffinity, PodSpec, PodTemplateSpec, Service, ServicePort,
     ServiceSpec, TopologySpreadConstraint, WeightedPodAffinityTerm,
 };
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
@@ -20,6 +20,7 @@ use super::super::super::kinds::{StringMap, int, labelled, non_empty, string_map
 use super::super::super::object::Document;
 use super::Input;
 use super::template::Template;
+use crate::k8s::manifests::writers::{Fence, Writers};
 use crate::language::design::Protocol;
 use crate::language::design::{Addition, Autoscale, Level, ServedPort, Workload};
 use crate::plan::nodes::levels;
@@ -54,11 +55,31 @@ fn max_unavailable(w: &Workload) -> i64 {
 fn pods(template: &Template) -> PodTemplateSpec {
     let mut pod = template.pod("service", template.container(&template.workload.name));
     pod.topology_spread_constraints = spread(template);
-    if template.input.design().is_single_writer(template.workload) {
-        pod.affinity.get_or_insert_default().pod_anti_affinity = Some(alone(template.workload));
-    }
-    let Some(packed) = packed(template) else { return template.with_metadata(None, pod) };
 
+    let c = template.input.compilation;
+    let writers = Writers { design: &c.design, manifests: &c.manifests };
+    let fences = writers.fences_of_workload(template.workload);
+    if !fences.is_empty() {
+        pod.affinity.get_or_insert_default().pod_anti_affinity = Some(PodAntiAffinity {
+            required_during_scheduling_ignored_during_execution: Some(
+                fences.iter().map(Fence::term).collect(),
+            ),
+            ..Default::default()
+        });
+    }
+
+    let mut labels = Vec::from_iter(fences.into_iter().map(|fence| (fence.key, fence.value)));
+    if let Some(packed) = packed(template) {
+        labels.push((join_other_servers(template, packed, &mut pod), "true".into()));
+    }
+
+    let mut pods = template.with_metadata(None, pod);
+    pods.metadata.get_or_insert_default().labels.get_or_insert_default().extend(labels);
+    pods
+}
+
+/// Adds the affinity of a packed server, and returns the label that it selects.
+fn join_other_servers(template: &Template, packed: Packed, pod: &mut PodSpec) -> String {
     let label = format!("{}/shares-hosts", template.input.design().cluster.label_domain);
     let affinity = pod.affinity.get_or_insert_default();
     let mut servers = super::pod::preferred(PodAffinityTerm {
@@ -79,28 +100,7 @@ fn pods(template: &Template) -> PodTemplateSpec {
             Some(vec![other_host(template)]);
     }
     affinity.pod_affinity = Some(servers);
-
-    let mut pods = template.with_metadata(None, pod);
-    pods.metadata
-        .get_or_insert_default()
-        .labels
-        .get_or_insert_default()
-        .insert(label, "true".into());
-    pods
-}
-
-/// All nodes have the same value of this label, and the scheduler counts a terminating pod. Source:
-/// kubernetes/kubernetes, pkg/scheduler/framework/plugins/interpodaffinity.
-fn alone(w: &Workload) -> PodAntiAffinity {
-    let term = PodAffinityTerm {
-        topology_key: "kubernetes.io/os".into(),
-        label_selector: Some(labelled(NAME, &w.name)),
-        ..Default::default()
-    };
-    PodAntiAffinity {
-        required_during_scheduling_ignored_during_execution: Some(vec![term]),
-        ..Default::default()
-    }
+    label
 }
 
 /// Avoids the host of another replica of the same revision.

@@ -1,8 +1,10 @@
-//! Copies user manifests into the bundle and inserts only the pool placement and the queue labels.
-//! `completion` puts other missing settings into separate Kustomize patches.
+//! Copies user manifests into the bundle and inserts only the pool placement, the queue labels and
+//! the fence of a volume's writer. `completion` puts other missing settings into separate Kustomize
+//! patches.
 
 mod completion;
 mod editor;
+mod fence;
 mod insertions;
 
 use std::sync::Arc;
@@ -13,6 +15,7 @@ use crate::generate::lower::kinds::StringMap;
 use crate::generate::lower::kubernetes::{Input, scheduling};
 use crate::generate::lower::{Artifacts, FolderSettings};
 use crate::k8s::manifests::kustomize::KUSTOMIZATIONS;
+use crate::k8s::manifests::writers::Writers;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Manifest, Object, Pods, kinds};
 use crate::language::design::{Pool, PoolId, Scheduler, Workload};
@@ -62,6 +65,7 @@ fn writes_namespaces(workload: &Workload, manifest: &Manifest) -> bool {
 /// Inserts the pool placement and the queue label into the manifest.
 fn with_placement(input: &Input, workload: &Workload, manifest: &Manifest) -> String {
     let mut editor = Editor::new(manifest);
+    let writers = Writers { design: input.design(), manifests: &input.compilation.manifests };
     let adds_namespaces = writes_namespaces(workload, manifest);
 
     for (index, object) in manifest.objects.iter().enumerate() {
@@ -85,6 +89,9 @@ fn with_placement(input: &Input, workload: &Workload, manifest: &Manifest) -> St
             } else {
                 add_gpu_runtime(input, object, pods, &spec, &mut editor);
             }
+
+            let whole = Mapping { object: index, pointer: template.clone(), node: &pods.node };
+            fence::add(&writers.fences_of_object(object), &whole, &mut editor);
         }
     }
     editor.finish()
