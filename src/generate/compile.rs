@@ -13,6 +13,8 @@ use std::sync::{Arc, OnceLock};
 use crate::k8s::manifests;
 use crate::k8s::manifests::Manifest;
 use crate::language::design::Design;
+use crate::language::design::locked_jobs::{JobName, LockedJobs};
+use crate::language::design::{WorkloadId, WorkloadWord};
 use crate::language::lang::unknowns::DerivedDefaults;
 use crate::language::lang::{Allowed, Counters, DeferredDrop, Lang, Options, Reference, Value};
 use crate::language::syntax::trees::Trees;
@@ -57,6 +59,8 @@ pub struct Compilation {
     pub(crate) chosen: OnceLock<Vec<Choice>>,
     /// Set when the workloads are generated, because it follows from their final objects.
     pub(crate) recoveries: OnceLock<Recoveries>,
+    /// Set when the workloads are generated, for the jobs whose names depend on their hashes.
+    pub(crate) job_names: OnceLock<BTreeMap<WorkloadId, JobName>>,
     device_privileges: OnceLock<BTreeMap<String, DevicePrivileges>>,
     /// The lock file as it was parsed, for the editor's next compilation.
     parsed_lock: Option<ParsedLock>,
@@ -112,12 +116,28 @@ impl Compilation {
         self.device_privileges.get_or_init(derive)
     }
 
+    /// The form of each `batch` job's name, for the lock file.
+    #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI writes locks"))]
+    pub(crate) fn locked_jobs(&self) -> LockedJobs {
+        // A design with errors has no bundle, so its deployed names stay.
+        let Some(names) = self.job_names.get() else { return self.design.lock.jobs.clone() };
+
+        let mut jobs = LockedJobs::default();
+        for (id, job) in self.design.workloads.with_ids() {
+            if job.word() == WorkloadWord::Batch && !job.is_template() {
+                jobs.0.insert(job.name.clone(), names.get(&id).copied().unwrap_or(JobName::Plain));
+            }
+        }
+        jobs
+    }
+
     /// Gives access to the design, and discards what was derived from it.
     pub(crate) fn design_mut(&mut self) -> &mut Design {
         self.flows.take();
         self.single_points.take();
         self.chosen.take();
         self.recoveries.take();
+        self.job_names.take();
         self.device_privileges.take();
         Arc::make_mut(&mut self.design)
     }
@@ -468,6 +488,7 @@ impl Planned {
             flows: OnceLock::new(),
             single_points: OnceLock::new(),
             recoveries: OnceLock::new(),
+            job_names: OnceLock::new(),
             chosen: OnceLock::new(),
             device_privileges: OnceLock::new(),
             parsed_lock: self.parsed_lock,

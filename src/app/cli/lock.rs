@@ -298,7 +298,7 @@ pub fn is_complete(c: &Compilation) -> bool {
 /// Returns the lock entries for the current plan.
 pub fn planned_lock(c: &Compilation) -> Lock {
     let flavors = c.nodes.admission.quotas.locked(&c.design);
-    Lock { flavors, ..planned(&c.design, &c.topology).clone() }
+    Lock { flavors, jobs: c.locked_jobs(), ..planned(&c.design, &c.topology).clone() }
 }
 
 fn device_summary(lock: &Lock) -> String {
@@ -460,7 +460,10 @@ impl<'a> Site<'a> {
     /// Returns whether the lock file is up to date, and prints a message if it is not.
     pub fn is_current(&self, c: &Compilation) -> Result<bool, String> {
         self.must_exist(c)?;
-        let is_outdated = self.updated_lock(c).is_some_and(|lock| {
+        let is_outdated = self.updated_lock(c).is_some_and(|mut lock| {
+            // A new job has no deployed name to keep.
+            lock.jobs.0.retain(|name, _| c.design.lock.jobs.0.contains_key(name));
+
             let text = self.target.disk.read(&self.path).unwrap_or_default();
             text.lines().map(str::trim).filter(|line| !line.is_empty()).ne(write(&lock).lines())
         });

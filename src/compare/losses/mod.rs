@@ -29,6 +29,7 @@ mod openings;
 mod pod_network;
 #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI reviews"))]
 mod privileges;
+mod reruns;
 mod routes;
 mod services;
 #[cfg(not(target_arch = "wasm32"))]
@@ -91,6 +92,7 @@ pub(super) fn between(
     losses.extend(installer::loss(old, new));
     losses.extend(pod_network::loss(old, new));
     losses.extend(metrics::loss(old, new));
+    losses.extend(reruns::of_renamed_jobs(old, new));
     losses.extend(file_ports::loss(old, new));
     losses.extend(flows::losses(old, new));
     // Within a topic, what is gone comes before what is reduced.

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::event::Event;
 use super::facts::{Lost, Topic};
 use super::world::{World, descendants, items};
-use super::{Loss, extras, flows, openings};
+use super::{Loss, extras, flows, openings, reruns};
 use crate::compare::differences::tables;
 use crate::compare::reading::releases::releases;
 use crate::compare::reading::{ADDRESSES, EKSCTL, List};
@@ -27,6 +27,8 @@ impl Comparison {
 
         let mut found = Vec::from_iter(wider_access(&worlds, self));
         found.extend(extras::dropped_by_upgrade(&worlds));
+        found.extend(reruns::of_upgrade(&worlds[0], &worlds[1]));
+        found.extend(longhorn_tolerations(sides));
         found.extend(billed_nodes(sides));
         found.extend(forwarding_modes(&worlds));
 
@@ -62,6 +64,26 @@ fn wider_access(worlds: &[World; 2], comparison: &Comparison) -> Option<Lost> {
 
     let how = format!("becomes wider: {}", lines.join("; "));
     (!lines.is_empty()).then(|| changed("access".into(), how, None, PLAN))
+}
+
+/// Longhorn applies new tolerations only while no pod uses one of its volumes.
+fn longhorn_tolerations(sides: [&Side; 2]) -> Option<Lost> {
+    const VALUES: &str = "install/longhorn/values.yaml";
+
+    let [deployed, planned] = sides.map(|side| {
+        let values: Value = serde_saphyr::from_str(&side.read(VALUES)?).ok()?;
+        Some(values["defaultSettings"]["taintToleration"].as_str()?.to_owned())
+    });
+    let (deployed, planned) = (deployed?, planned?);
+    if deployed == planned {
+        return None;
+    }
+
+    let remedy = format!(
+        "add `addon longhorn {{ values {{ defaultSettings {{ taintToleration = {deployed:?} }} }} }}`"
+    );
+    let how = "change, which needs a stop of all pods that use its volumes".into();
+    Some(changed("the tolerations of Longhorn".into(), how, Some(remedy), VALUES))
 }
 
 fn billed_nodes(sides: [&Side; 2]) -> Vec<Lost> {

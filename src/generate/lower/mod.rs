@@ -92,6 +92,7 @@ pub(crate) fn patched(c: &Compilation) -> (Artifacts, patches::Applied) {
     }
     kubernetes::lower(c, &mut artifacts);
     artifacts.waits = artifacts::waits::Waits::of(c, &artifacts, || needs::secrets::named(c));
+    c.job_names.get_or_init(|| artifacts.waits.forms());
     install::lower(c, &mut artifacts);
     marks::protect_data(&mut artifacts);
     let mut install_plan = None;

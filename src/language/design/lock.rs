@@ -11,6 +11,7 @@ use litemap::LiteMap;
 use rustc_hash::FxHashMap;
 
 use super::locked_flavors::LockedFlavors;
+use super::locked_jobs::LockedJobs;
 use super::locked_rails::LockedRails;
 use crate::support::base::Span;
 use crate::support::base::compact::{IntoMap as _, Order as _};
@@ -32,6 +33,9 @@ pub struct Lock {
     /// The names of the ResourceFlavors. Its contents are private.
     #[doc(hidden)]
     pub flavors: LockedFlavors,
+    /// The forms of the Jobs' names. Its contents are private.
+    #[doc(hidden)]
+    pub jobs: LockedJobs,
 }
 
 /// A version of `aic` without its patch number. Only a new minor version changes defaults.
@@ -202,6 +206,7 @@ pub static NO_LOCK: Lock = Lock {
     accepted: None,
     rails: LockedRails::NONE,
     flavors: LockedFlavors(BTreeMap::new()),
+    jobs: LockedJobs(BTreeMap::new()),
 };
 
 impl Lock {
@@ -211,10 +216,10 @@ impl Lock {
         Self { things: devices.into_map(), exists: true, ..Self::default() }
     }
 
-    /// Creates a lock with the same version, rails and flavors, and different devices.
+    /// Creates a lock with the same version, rails, flavors and jobs, and different devices.
     pub fn with(&self, devices: impl IntoIterator<Item = (String, LockedDevice)>) -> Self {
-        let (rails, flavors) = (self.rails.clone(), self.flavors.clone());
-        Self { accepted: self.accepted, rails, flavors, ..Self::of(devices) }
+        let (rails, flavors, jobs) = (self.rails.clone(), self.flavors.clone(), self.jobs.clone());
+        Self { accepted: self.accepted, rails, flavors, jobs, ..Self::of(devices) }
     }
 
     /// The version whose defaults were last accepted.
@@ -254,6 +259,7 @@ impl Lock {
             faults: self.faults.clone(),
             rails: self.rails.clone(),
             flavors: self.flavors.clone(),
+            jobs: self.jobs.clone(),
             ..*self
         }
     }

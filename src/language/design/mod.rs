@@ -38,6 +38,7 @@ pub(crate) mod launch;
 mod lists;
 mod lock;
 pub(crate) mod locked_flavors;
+pub(crate) mod locked_jobs;
 pub(crate) mod locked_rails;
 mod lookup;
 mod model;

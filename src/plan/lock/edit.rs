@@ -152,7 +152,7 @@ pub(crate) fn without_gone_networks(design: &Design, lock: &Lock) -> Lock {
     }))
 }
 
-/// Copies a lock without the addresses, cables, rails and flavors that are not in the plan.
+/// Copies a lock without the addresses, cables, rails, flavors and jobs that are not in the plan.
 pub fn pruned(lock: &Lock, plan: &Lock) -> Lock {
     let rest = lock.with(lock.things.iter().filter_map(|(path, device)| {
         let (mut device, planned) = (LockedDevice::clone(device), plan.get(path)?);
@@ -161,5 +161,10 @@ pub fn pruned(lock: &Lock, plan: &Lock) -> Lock {
         device.bonds.retain(|fabric, _| planned.bonds.contains_key(fabric));
         Some((path.clone(), LockedDevice { height: planned.height, ..device }))
     }));
-    Lock { rails: plan.rails.clone(), flavors: plan.flavors.clone(), ..rest }
+    Lock {
+        rails: plan.rails.clone(),
+        flavors: plan.flavors.clone(),
+        jobs: plan.jobs.clone(),
+        ..rest
+    }
 }

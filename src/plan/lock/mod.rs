@@ -11,6 +11,7 @@ mod conflicts;
 pub(crate) mod deployed;
 mod edit;
 mod flavors;
+mod jobs;
 pub(crate) mod migrate;
 mod moves;
 mod plan;
@@ -91,6 +92,7 @@ pub fn merged(old: &Lock, new: &Lock) -> Lock {
     if !new.flavors.0.is_empty() {
         out.flavors = new.flavors.clone();
     }
+    out.jobs.0.extend(new.jobs.0.clone());
     out.exists = true;
     out.accepted = old.accepted.or(new.accepted);
     out

@@ -8,7 +8,7 @@ use compact_str::CompactString;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 
 use super::conflicts::{self, IsDeclared};
-use super::{Clash, clashes, flavors, merge_device, migrate, rails};
+use super::{Clash, clashes, flavors, jobs, merge_device, migrate, rails};
 use crate::language::design::{Lock, LockFault, LockedDevice, Minor, Plug, Remedy};
 use crate::support::base::compact::IntoMap as _;
 use crate::support::base::names::in_numbers;
@@ -29,6 +29,7 @@ pub fn write(lock: &Lock) -> String {
     // These lines come first, so that a truncated file never lacks only them.
     rails::write(&lock.rails, &mut out);
     flavors::write(&lock.flavors, &mut out);
+    jobs::write(&lock.jobs, &mut out);
 
     let mut devices: Vec<(&String, &Arc<LockedDevice>)> = lock.things.iter().collect();
     devices.sort_by_cached_key(|&(path, _)| in_numbers(path));
@@ -153,6 +154,7 @@ pub(crate) fn read_lines(file: FileId, text: &str, is_declared: IsDeclared<'_>) 
             }
             _ if rails::is_entry(line) => rails::read(line, at, &mut lock),
             _ if flavors::is_entry(line) => flavors::read(line, at, &mut lock),
+            _ if jobs::is_entry(line) => jobs::read(line, at, &mut lock),
             _ => entries.push((line, at)),
         }
     }

@@ -7,7 +7,8 @@ use serde_json::Value;
 use super::{Artifacts, Content, patch, references};
 use crate::generate::Compilation;
 use crate::k8s::manifests::providers;
-use crate::language::design::WorkloadId;
+use crate::language::design::locked_jobs::JobName;
+use crate::language::design::{WorkloadId, WorkloadWord};
 use crate::support::base::names::shortened;
 
 /// An object that must exist, or have completed.
@@ -40,9 +41,17 @@ pub(crate) struct Wait {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Waits {
-    /// The Job of each awaited workload. Its name has a hash, so that an edit runs it again.
+    /// The Job of each awaited workload. An edit gives it a new name, so that it runs again.
     pub runs: BTreeMap<WorkloadId, Awaited>,
+    /// The awaited jobs, and those that keep their hash after the last `after` is gone.
+    names: BTreeMap<WorkloadId, RunName>,
     pub rows: BTreeSet<Wait>,
+}
+
+#[derive(Clone, Debug)]
+struct RunName {
+    text: String,
+    form: JobName,
 }
 
 /// The Secrets or ConfigMaps of the manifests, each with its workload.
@@ -57,7 +66,9 @@ impl Waits {
         required: impl FnOnce() -> Vec<Awaited>,
     ) -> Self {
         let provided = provided(c);
-        if provided.is_empty() && c.design.workloads.iter().all(|it| it.after.is_empty()) {
+        let hashed = with_locked_hash(c);
+        let has_after = c.design.workloads.iter().any(|it| !it.after.is_empty());
+        if provided.is_empty() && hashed.is_empty() && !has_after {
             return Self::default();
         }
 
@@ -66,6 +77,15 @@ impl Waits {
             for &job in &workload.after {
                 let object = waits.run(c, &objects, job);
                 waits.rows.insert(Wait { unit: Some(id), object, provider: job });
+            }
+        }
+
+        for id in hashed {
+            if !waits.runs.contains_key(&id) {
+                // Nothing waits for this job, so only its name counts.
+                let mut alone = waits.clone();
+                alone.run(c, &objects, id);
+                waits.names.extend(alone.names.remove_entry(&id));
             }
         }
 
@@ -132,16 +152,39 @@ impl Waits {
         }
 
         let hash = xxhash_rust::xxh3::xxh3_64(inputs.as_bytes()) as u32;
-        let name = format!("{}-{hash:08x}", shortened(&workload.name, 48));
+        let form = JobName::next(c.design.lock.jobs.0.get(&workload.name).copied(), hash);
+        let name = match form {
+            JobName::Hashed => format!("{}-{hash:08x}", shortened(&workload.name, 48)),
+            JobName::Plain | JobName::PlainUntilEdited(_) => workload.name.clone(),
+        };
+        self.names.insert(id, RunName { text: name.clone(), form });
+
         let run = Awaited { kind: "Job", namespace: workload.namespace.clone(), name };
         self.runs.insert(id, run.clone());
         run
+    }
+
+    pub fn forms(&self) -> BTreeMap<WorkloadId, JobName> {
+        self.names.iter().map(|(id, name)| (*id, name.form)).collect()
     }
 
     /// The workloads that must be delivered before a workload.
     pub fn providers_of(&self, id: WorkloadId) -> impl Iterator<Item = WorkloadId> {
         self.rows.iter().filter(move |row| row.unit == Some(id)).map(|row| row.provider)
     }
+}
+
+/// The jobs that are deployed with a hash in their names.
+fn with_locked_hash(c: &Compilation) -> Vec<WorkloadId> {
+    let mut ids = Vec::new();
+    for (id, job) in c.design.workloads.with_ids() {
+        // Several Jobs cannot share the name of one run.
+        let is_one_job = job.word() == WorkloadWord::Batch && job.replicas == 1;
+        if is_one_job && c.design.lock.jobs.0.get(&job.name) == Some(&JobName::Hashed) {
+            ids.push(id);
+        }
+    }
+    ids
 }
 
 fn sorted(value: &Value) -> String {
@@ -194,9 +237,20 @@ fn objects(c: &Compilation, artifacts: &Artifacts) -> BTreeMap<WorkloadId, Vec<V
     all
 }
 
-/// Gives each awaited Job the name of its run. This follows the patches, which use the old name.
+/// Gives each of these Jobs the name of its run. This follows the patches, which use the old name.
 pub(crate) fn name_runs(c: &Compilation, artifacts: &mut Artifacts) {
-    for (id, run) in &artifacts.waits.runs {
+    for (id, name) in &artifacts.waits.names {
+        let is_awaited = artifacts.waits.runs.contains_key(id);
+        let reason = match (name.form, is_awaited) {
+            (JobName::Hashed, true) => {
+                "Other workloads wait for this run. An edit changes its hash."
+            }
+            (JobName::Hashed, false) => {
+                "The lock file keeps the hash, so that the job stays finished."
+            }
+            _ => "Other workloads wait for this run. An edit adds a hash to its name.",
+        };
+
         let workload = &c.design.workloads[*id].name;
         let directory = format!("kubernetes/workloads/{workload}/");
 
@@ -204,12 +258,11 @@ pub(crate) fn name_runs(c: &Compilation, artifacts: &mut Artifacts) {
         for (_, content) in files.take_while(|(path, _)| path.starts_with(&directory)) {
             let Content::Documents(documents) = content else { continue };
             for job in documents.iter_mut().filter(|it| it.value["kind"] == "Job") {
-                job.value["metadata"]["name"] = run.name.clone().into();
+                job.value["metadata"]["name"] = name.text.clone().into();
                 job.value["metadata"]["labels"]["aic.local/run-of"] = workload.clone().into();
-                if let Some(spec) = job.value["spec"].as_object_mut() {
+                if is_awaited && let Some(spec) = job.value["spec"].as_object_mut() {
                     spec.shift_remove("ttlSecondsAfterFinished");
                 }
-                let reason = "Other workloads wait for this run. An edit changes its hash.";
                 job.reasons.push(("/metadata/name".into(), reason.into()));
             }
         }
