@@ -27,8 +27,8 @@ use std::sync::Arc;
 
 use crate::k8s::manifests::Manifest;
 use crate::language::design::{
-    Component, Design, Host, HostId, Level, Pool, PoolId, PoolRole, StorageId, System, Taint,
-    TaintEffect, Workload, devices,
+    Component, Design, GpuVendor, Host, HostId, Level, Pool, PoolId, PoolRole, StorageId, System,
+    Taint, TaintEffect, Word as _, Workload, devices,
 };
 use crate::plan::topology::Topology;
 
@@ -534,12 +534,17 @@ fn agent_taints(design: &Design, pool: &Pool) -> Vec<NodeTaint> {
     all
 }
 
-/// The taints that a change of other pools can give to the present nodes.
-pub(crate) fn automatic_taints(design: &Design) -> Vec<NodeTaint> {
-    let of_pools = design.pools.iter().map(|pool| pool_taint(design, pool));
-    let key = format!("{}/pool", design.cluster.label_domain);
-    let of_cpu_pools = NodeTaint { key, value: None, effect: "NoSchedule" };
-    of_pools.chain([of_cpu_pools, control_plane_taint(design)]).collect()
+/// The declared taints, and every taint that `aic` can add itself. Neither the hosts nor `health`
+/// change this list.
+pub(crate) fn possible_taints(design: &Design) -> Vec<NodeTaint> {
+    let of_gpus = GpuVendor::ALL.iter().map(|vendor| devices::vendor_resource(*vendor).to_owned());
+    let keys = of_gpus.chain([format!("{}/pool", design.cluster.label_domain)]);
+
+    let mut all =
+        Vec::from_iter(keys.map(|key| NodeTaint { key, value: None, effect: "NoSchedule" }));
+    all.extend([control_plane_taint(design), health_taint()]);
+    all.extend(design.pools.iter().flat_map(|pool| taints(design, pool)));
+    all
 }
 
 fn has_gpus(design: &Design, pool: &Pool) -> bool {

@@ -161,8 +161,8 @@ impl Operator {
 
         // Longhorn changes its tolerations only while all volumes are detached. A wildcard would
         // also tolerate a cordon. Source: longhorn-manager 1.12.1, `updateTaintToleration`.
-        let automatic = crate::plan::nodes::automatic_taints(c.design);
-        let taints = c.nodes.agent_taints.iter().flatten().chain(&automatic);
+        let possible = crate::plan::nodes::possible_taints(c.design);
+        let taints = possible.iter();
         let nodes = DriverNodes {
             tolerations: json!(all_tolerations(c)),
             taints: taints.map(|taint| format!("{}:{}", taint.key, taint.effect)).collect(),
