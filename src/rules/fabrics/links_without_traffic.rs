@@ -27,6 +27,7 @@ pub static RULE: Rule = Rule {
 
 named_checks! {
     BLOCKED_LINKS = "blocked-links", "spanning tree blocks links between switches";
+    SONIC_LOOP = "sonic-loop", "the links between SONiC switches form a loop";
     MISSING_PEER_LINK = "missing-peer-link", "a host bond ends on leaves that are not a pair";
     IGNORED_REDUNDANCY = "ignored-redundancy", "`redundancy` is set, but a bond ends on one leaf";
     IGNORED_INTER_LEAF = "ignored-inter-leaf", "`inter_leaf` is set on a fabric with spines";
@@ -94,13 +95,17 @@ fn blocked_links(cx: &Context, id: FabricId, fabric: &Fabric) -> Option<Diagnost
         `{}`{bandwidth}",
         plan.blocked_links, fabric.name
     );
-    let mut diagnostic = BLOCKED_LINKS
-        .diagnostic(fabric.at.field("topology"), message)
-        .with_severity(Severity::Warning);
-    if fabric.switch_models().any(|model| model.operating_system() == SwitchOs::Sonic) {
-        diagnostic =
-            diagnostic.note("the SONiC files enable no spanning tree, so the links form a loop");
-    }
+    let at = fabric.at.field("topology");
+    let has_sonic = fabric.switch_models().any(|model| model.operating_system() == SwitchOs::Sonic);
+    let diagnostic = if has_sonic {
+        let message =
+            format!("the links between the SONiC switches of fabric `{}` form a loop", fabric.name);
+        SONIC_LOOP.diagnostic(at, message).why(
+            "their files enable no spanning tree, so a broadcast circles until the links are full",
+        )
+    } else {
+        BLOCKED_LINKS.diagnostic(at, message).with_severity(Severity::Warning)
+    };
 
     Some(match fabric.is_training() {
         true if needs_bridge(cx, id, fabric) => diagnostic.help(
