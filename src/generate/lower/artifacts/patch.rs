@@ -9,6 +9,7 @@ use crate::generate::Compilation;
 use crate::k8s::manifests::templates;
 use crate::k8s::manifests::tree::{At as _, Tree as _};
 use crate::k8s::openapi::{Fault, table};
+use crate::language::design::Patch;
 use crate::language::design::Workload;
 use crate::plan::objects::merge;
 use crate::plan::objects::object::Document;
@@ -111,7 +112,7 @@ pub(crate) fn apply_to_copy(
     for position in selecting(c, path, original) {
         let (patch, body) = (&c.design.patches[position], &c.addons.patches[position]);
         if !copy.value.is_null() {
-            patch_document(c, path, copy, body, patch.at.head).map_err(|reason| {
+            patch_document(c, path, copy, patch, body, patch.at.head).map_err(|reason| {
                 format!("patch `{}` cannot be applied to this run: {reason}", patch.name)
             })?;
         }
@@ -124,10 +125,11 @@ pub(crate) fn patch_document(
     c: &Compilation,
     path: &str,
     document: &mut Document,
+    patch: &Patch,
     body: &Value,
     at: Span,
 ) -> Result<Option<String>, String> {
-    let (old, new) = (&document.value, patched(c, document, body)?);
+    let (old, new) = (&document.value, patched(c, document, patch, body)?);
     let changes = merge::changes(old, &new);
     let unchecked = if new.is_null() {
         Some("the checks assume that the deleted object exists".into())
@@ -193,7 +195,12 @@ fn is_nameless_template(c: &Compilation, document: &Document) -> bool {
         && !object["spec"].to_string().contains(&first_pod)
 }
 
-fn patched(c: &Compilation, document: &Document, body: &Value) -> Result<Value, String> {
+fn patched(
+    c: &Compilation,
+    document: &Document,
+    patch: &Patch,
+    body: &Value,
+) -> Result<Value, String> {
     let old = &document.value;
     let mut new = old.clone();
     if body.is_array() {
@@ -208,14 +215,15 @@ fn patched(c: &Compilation, document: &Document, body: &Value) -> Result<Value, 
         metadata.shift_remove("name");
     }
 
+    // Kustomize requires a name in the file of a merge patch, and ignores it beside a target.
+    let has_placeholders = body.is_object() && patch.file.is_some();
     for pointer in ["/apiVersion", "/kind", "/metadata/name", "/metadata/namespace"] {
         if is_unnamed && pointer == "/metadata/name" {
             continue;
         }
         let is_deleted = new.is_null();
         match (old.pointer(pointer), new.pointer_mut(pointer)) {
-            // As in Kustomize, a merge patch with a target does not rename the object.
-            (Some(old), Some(new)) if old == new || body.is_object() => *new = old.clone(),
+            (Some(old), Some(new)) if old == new || has_placeholders => *new = old.clone(),
             (Some(_), _) if !is_deleted => {
                 return Err(format!(
                     "`{pointer}` cannot change, because other objects refer to it"

@@ -144,7 +144,7 @@ fn apply_patch(
             applied.changes.push(change);
         }
 
-        match patch_document(c, path, document, body, at) {
+        match patch_document(c, path, document, patch, body, at) {
             Ok(reason) => unchecked = unchecked.or(reason),
             Err(reason) => return Some(not_applicable(patch, path, &before, &reason, at)),
         }
