@@ -34,11 +34,16 @@ impl Template<'_> {
         let volume = &design.volumes[entry.volume];
         let is_restricted =
             volume.access == Access::ReadOnlyMany && claimed.access != volume.access;
+        let is_read_only = entry.read_only || is_restricted;
+        let sees_later_mounts = design.sees_later_mounts(self.workload, entry);
+        // A directory of the host can have submounts, which `readOnly` alone leaves writable.
+        let is_on_host =
+            design.storages[volume.storage].mount_point().is_some() || volume.host.is_some();
         VolumeMount {
-            read_only: (entry.read_only || is_restricted).then_some(true),
-            mount_propagation: design
-                .sees_later_mounts(self.workload, entry)
-                .then(|| "HostToContainer".into()),
+            read_only: is_read_only.then_some(true),
+            recursive_read_only: (is_read_only && is_on_host && !sees_later_mounts)
+                .then(|| "IfPossible".into()),
+            mount_propagation: sees_later_mounts.then(|| "HostToContainer".into()),
             sub_path: storage::directory(design, volume).map(str::to_owned),
             ..mount(&claimed.name, &entry.path)
         }
