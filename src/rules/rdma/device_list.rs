@@ -4,6 +4,11 @@ use crate::language::design::{HostId, Pool, Rdma};
 use crate::plan::nodes::resources::rails;
 use crate::rules::Context;
 
+/// The number after these names belongs to a driver, as in `mlx5`, or to a PCI bus or slot. Such a
+/// prefix can also select virtual functions. Source: rdma-core, Documentation/udev.md.
+const NOT_COUNTED: [&str; 9] =
+    ["mlx", "hfi", "cxgb", "ibp", "ibs", "ibo", "rocep", "roces", "roceo"];
+
 struct DeviceList<'a> {
     is_inverted: bool,
     is_exact: bool,
@@ -33,10 +38,17 @@ impl<'a> DeviceList<'a> {
         (self.entries.is_empty() || self.entries.iter().any(matches)) != self.is_inverted
     }
 
-    /// Whether every entry has the number of a device, as `mlx5_3` has.
+    /// Whether every entry has the number of a device, as `mlx5_3` and `rdma0` have.
     fn is_numbered(&self) -> bool {
         let has_number = |entry: &&str| {
-            entry.rsplit_once('_').is_some_and(|(_, rest)| rest.starts_with(char::is_numeric))
+            let name = entry.split(':').next().unwrap_or_default();
+            let stem = name.trim_end_matches(char::is_numeric);
+            let is_counted = stem != name
+                && !stem.is_empty()
+                && !stem.contains(char::is_numeric)
+                && !NOT_COUNTED.contains(&stem);
+            is_counted
+                || name.rsplit_once('_').is_some_and(|(_, rest)| rest.starts_with(char::is_numeric))
         };
         !self.is_inverted && !self.entries.is_empty() && self.entries.iter().all(has_number)
     }

@@ -1,4 +1,4 @@
-use crate::language::design::Rdma;
+use crate::language::design::{Pool, Rdma};
 use crate::plan::nodes::resources::ports;
 use crate::rules::pods::{Pod, Source};
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
@@ -14,13 +14,35 @@ pub static RULE: Rule = Rule {
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    for pod in cx.pods().iter().filter(|pod| pod.uses_host_network()) {
-        let Some(host) = pod.pool.hosts.first() else { continue };
-        let rails = ports(cx.design, pod.pool, *host);
-        if pod.shape.requests.keys().any(|name| rails.contains_key(name)) {
-            report.extend(unconfigured_rails(cx, pod));
-        }
+    for pod in cx.pods().iter().filter(|pod| has_rails_in_host_network(cx, pod)) {
+        report.extend(unconfigured_rails(cx, pod));
     }
+}
+
+fn has_rails_in_host_network(cx: &Context, pod: &Pod) -> bool {
+    if !pod.uses_host_network() {
+        return false;
+    }
+    let Some(host) = pod.pool.hosts.first() else { return false };
+    let rails = ports(cx.design, pod.pool, *host);
+    pod.shape.requests.keys().any(|name| rails.contains_key(name))
+}
+
+/// The pods that need rail addresses on hosts which the bundle does not configure.
+pub(in crate::rules) fn with_unknown_addresses(cx: &Context) -> Vec<String> {
+    let is_shared_roce = |pool: &Pool| {
+        pool.rdma.as_ref().is_some_and(|rdma| {
+            let is_ethernet = rdma.fabrics.iter().any(|id| cx.design.fabrics[*id].is_ethernet());
+            is_ethernet && matches!(rdma.mode, Rdma::Shared { .. })
+        })
+    };
+    if cx.design.installs_cluster() || !cx.design.pools.iter().any(is_shared_roce) {
+        return Vec::new();
+    }
+
+    let mut pods = cx.pods();
+    pods.retain(|pod| is_shared_roce(pod.pool) && has_rails_in_host_network(cx, pod));
+    pods.iter().map(Pod::subject).collect()
 }
 
 fn host_network_span(pod: &Pod) -> Span {

@@ -10,6 +10,7 @@ use crate::plan::nodes::placement::Proof;
 use crate::plan::simulate::training::{Step, missing_rate};
 use crate::rules::Context;
 use crate::rules::gpus::cuda_version::names_toolkit;
+use crate::rules::rdma::rdma_in_host_network;
 use crate::rules::workloads::model_does_not_fit::missing_fact;
 
 pub(super) fn add(cx: &Context, list: &mut List) {
@@ -27,6 +28,11 @@ pub(super) fn add(cx: &Context, list: &mut List) {
                 "the tag of its image names no CUDA or ROCm version",
             );
         }
+    }
+
+    for subject in rdma_in_host_network::with_unknown_addresses(cx) {
+        let reason = "it needs an address of its host on each rail, and those are unknown";
+        list.add("AIC0908", &subject, reason);
     }
 
     add_training(cx, list);
