@@ -28,6 +28,7 @@ mod host_changes;
 mod host_networks;
 mod ignored_fields;
 pub mod install_sim;
+mod lasting_data;
 mod layer;
 mod manifest_placement;
 mod node_labels;

@@ -1,5 +1,7 @@
 //! What a queue shares with the workloads beside it, and the helps that lead to queues.
 
+use aic::internal::base::Severity;
+
 use crate::common::*;
 
 const LAB: &str = r#"use std
@@ -283,7 +285,11 @@ fn a_file_server_beside_roles_needs_a_cni_plugin_that_filters_from_the_start() {
         let files = with_edits(&with_job("args = []"), &[("dns =", &format!("{settings}, dns ="))]);
         let all = checked(&files).diagnostics;
         let found = all.iter().find(|found| found.message.contains("outside a mount"));
-        assert_eq!(found.is_some_and(|it| it.is_error()), is_refused, "{settings}");
+        assert_eq!(
+            found.is_some_and(|it| it.severity == Severity::Error),
+            is_refused,
+            "{settings}"
+        );
     }
 }
 
@@ -436,8 +442,7 @@ fn roles_in_an_existing_namespace_leave_a_file_server_open() {
 fn granting_roles_reports_the_closed_ports_once() {
     let with_roles = with_job("args = []");
     let without = with_edits(&with_roles, &[("dns =", "extras = [network_policies], dns =")]);
-    let [old, new] = [without, with_roles].map(|files| build_bundle(&checked(&files)));
 
-    let losses = serde_json::to_string(&compared(&old, &new).losses).unwrap();
+    let losses = serde_json::to_string(&compared(&without, &with_roles).losses).unwrap();
     assert!(losses.contains("the ports of NFS") && !losses.contains("some ports"), "{losses}");
 }

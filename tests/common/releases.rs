@@ -15,13 +15,14 @@ pub fn designs(release: &str) -> PathBuf {
 }
 
 /// The rules that report real mistakes in the released designs.
-pub const MISTAKES: [&str; 10] = [
+pub const MISTAKES: [&str; 11] = [
     "AIC0907",
     "AIC1117",
     "AIC1203",
     "AIC1221",
     "AIC1222",
     "AIC1406",
+    "AIC1424",
     "AIC1409",
     "AIC1420",
     "AIC1911",

@@ -1,0 +1,1 @@
+# Objects that charts, operators and users create. This design needs none.
