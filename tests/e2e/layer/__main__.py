@@ -3,7 +3,8 @@
 import drop_in
 import first_page
 import gpu_chart
+import shared_queue
 
 from kit.runner import main
 
-main(first_page.TESTS | gpu_chart.TESTS | drop_in.TESTS)
+main(first_page.TESTS | shared_queue.TESTS | gpu_chart.TESTS | drop_in.TESTS)

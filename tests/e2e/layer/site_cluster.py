@@ -7,6 +7,7 @@ import base64
 import contextlib
 import json
 import time
+from collections.abc import Collection
 from pathlib import Path
 
 import lab
@@ -21,6 +22,7 @@ from kit.namespaces import wait
 # The rack of each node that the page requires.
 GPU_NODES = {f"train-{rack}-node-{index}": f"train-{rack}" for rack in range(2) for index in range(2)}
 SPARE_NODE = "services"
+USER_NAMESPACES = {"research", "vision", "speech"}
 CONTROL_PLANE_TAINT = {"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"}
 
 WEBHOOK_PORTS = {"kueue": 9443, "jobset": 9444}
@@ -42,11 +44,11 @@ def add_node(name: str, resources: dict[str, str], taints: list[Object]) -> None
     api.call("POST", "/api/v1/nodes", node)
 
 
-def add_nodes() -> None:
+def add_nodes(gpu_nodes: Collection[str]) -> None:
     small = {"cpu": "16", "memory": "64Gi"}
     add_node("control-plane", small, [CONTROL_PLANE_TAINT])
     add_node(SPARE_NODE, small, [])
-    for name in GPU_NODES:
+    for name in gpu_nodes:
         add_node(name, {"cpu": "220", "memory": "1940Gi", "hugepages-1Gi": f"{kernel_hugepages('gpus')}Gi"}, [])
 
 
@@ -95,7 +97,7 @@ def start_pod(pod: Object) -> None:
         run_controller(program, pod)
         route_webhooks(program)
 
-    is_hook = "job-name" in pod["metadata"].get("labels", {}) and pod["metadata"]["namespace"] != "research"
+    is_hook = "job-name" in pod["metadata"].get("labels", {}) and pod["metadata"]["namespace"] not in USER_NAMESPACES
     ready = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
     change = {"status": {"phase": "Succeeded"} if is_hook else ready}
     api.call("PATCH", f"{api.url(pod)}/status", change, "application/strategic-merge-patch+json", (200, 404))
@@ -149,10 +151,10 @@ def rails_of(node: Object) -> dict[str, str]:
     return {f"nvidia.com/{policy['resourceName']}": str(policy["numVfs"]) for policy in selected}
 
 
-def run_device_plugins() -> None:
+def run_device_plugins(gpu_nodes: Collection[str]) -> None:
     while True:
         for node in api.items("v1", "Node"):
-            if node["metadata"]["name"] not in GPU_NODES or not is_discovered(node):
+            if node["metadata"]["name"] not in gpu_nodes or not is_discovered(node):
                 continue
 
             devices = gpus_of(node) | rails_of(node)
@@ -167,6 +169,7 @@ def pod_security_option() -> str:
         "apiVersion": "pod-security.admission.config.k8s.io/v1",
         "kind": "PodSecurityConfiguration",
         "defaults": {"enforce": "baseline"},
+        "exemptions": {"namespaces": ["kube-system"]},
     }
     plugins = [{"name": "PodSecurity", "configuration": configuration}]
 
@@ -176,12 +179,12 @@ def pod_security_option() -> str:
     return f"--admission-control-config-file={file}"
 
 
-def start() -> None:
+def start(gpu_nodes: Collection[str] = GPU_NODES) -> None:
     lab.start_control_plane(pod_security_option())
     charts.DIRECTORY.symlink_to(SUPPLIED / "charts")
     charts.wrap_helm()
-    add_nodes()
+    add_nodes(gpu_nodes)
 
     simulation.in_background(run_kubelets)
-    simulation.in_background(run_device_plugins)
+    simulation.in_background(run_device_plugins, gpu_nodes)
     simulation.in_background(simulation.run_operators, objects("build/kubernetes"))
