@@ -2,6 +2,7 @@
 
 import collections
 import functools
+import json
 import re
 import shutil
 import threading
@@ -13,9 +14,11 @@ import manifest_placement
 import members
 import node_names
 import old_state
+import packing
 import patch_verdicts
 import patches
 import pod_security
+import private
 import ready_busy
 import ready_devices
 import ready_excuses
@@ -162,6 +165,31 @@ def test_member(example, workload):
     members.check(workload)
 
 
+def install_private(example, placement="", choice=0, edits=()):
+    """Installs an example with a private workload, after an edit that AIC1117 suggests."""
+    build(example, edits)
+    private.follow_help(placement, choice)
+    start(example)
+    private.create_prerequisites()
+    install()
+
+
+def test_private_training(*namespaces):
+    listed = f"queue research {{ namespace = {json.dumps(namespaces)},"
+    install_private("training", edits=[("queue research {", listed)] if len(namespaces) > 1 else [])
+    private.check_apart("research", namespaces, ["ServiceAccount/hello", "PersistentVolumeClaim/data"])
+
+
+def test_private_university():
+    install_private("university", 'namespace = "s01", pool = gpus')
+    private.check_apart("s01", ["s01"], ["ServiceAccount/notebook-{}", "PersistentVolumeClaim/home-{}"])
+
+
+def test_private_stated():
+    install_private("training", choice=1)
+    private.check_shared("research")
+
+
 def test_small_hosts():
     test_bundle("workstations", [("memory = 32GiB", "memory = 8GiB"), ("gpus = 2 }", "gpus = 2, memory = 32GiB }")])
     for name, code in (("aic-default", 0), ("system-node-critical", 1)):
@@ -232,6 +260,11 @@ main(
         "manifest-runtime": manifest_placement.test_without_pool,
         "member-training": lambda: test_member("training", "hello"),
         "member-production": lambda: test_member("production", "llama"),
+        "packed-replicas": packing.test,
+        "private-training": lambda: test_private_training("research"),
+        "private-list": lambda: test_private_training("research", "speech"),
+        "private-university": test_private_university,
+        "private-stated": test_private_stated,
         "ready-busy": ready_busy.test,
         "ready-devices": ready_devices.test,
         "ready-jobs": ready_jobs.test,
