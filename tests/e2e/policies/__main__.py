@@ -82,6 +82,9 @@ def policies_of(bundle):
 
 def ports_to_test(rows, policies):
     numbers = re.findall(r"(\d+)/[TU]", str(rows)) + re.findall(r"'port': (\d+)", str(policies))
+    # The ports beside a range are closed, unless another rule opens them.
+    for first, last in re.findall(r"(\d+)-(\d+)/[TU]", str(rows)):
+        numbers += [max(int(first) - 1, 1), min(int(last) + 1, 65535)]
     return {f"{number}/{protocol}" for number in ["22", *numbers] for protocol in ("TCP", "UDP")}
 
 
@@ -156,7 +159,7 @@ def office():
 def manifest():
     """A manifest of an unknown kind opens only the pods that an operator may create for it."""
     Path("secret.yaml").write_text(designs.EXTERNAL_SECRET)
-    Path("cluster.aic").write_text(designs.SITE.format(distribution="kubeadm", settings="", red="") + designs.SHOP)
+    Path("cluster.aic").write_text(designs.site() + designs.SHOP)
     aic("build", "cluster.aic", "-o", "build")
 
     operated = [Pod("shop", {NAME: name}) for name in ("operated", "other")]
@@ -167,6 +170,20 @@ def manifest():
         assert not is_open(caller, "db", 5432), f"{caller} reaches the closed port"
     for caller, other in itertools.product(("api", "operated"), ("db", "web")):
         assert not is_open(caller, other, 9000), f"{caller} reaches an undeclared port of {other}"
+
+
+def file_ports():
+    """The design knows its file server only by name, so the server can have any address outside the cluster."""
+    Path("cluster.aic").write_text(designs.site(red=", reaches { networks = [10.9.0.7/32] }") + designs.NAMED_SERVER)
+    aic("build", "cluster.aic", "-o", "build")
+    is_open = compare()
+
+    for address in ("10.9.0.7", "192.168.7.50", "198.51.100.7"):
+        for port in (111, 445, 988, 2049):
+            assert not is_open("member", address, port), f"a member reaches port {port} of {address}"
+            assert is_open("trusted", address, port) == (address == "10.9.0.7"), f"port {port} of {address}"
+        for port in (443, 2048, 2050, 5432):
+            assert is_open("member", address, port), f"a member cannot reach port {port} of {address}"
 
 
 def seeded(seed):
@@ -239,6 +256,7 @@ if __name__ == "__main__":
         {
             "office": office,
             "manifest": manifest,
+            "file-ports": file_ports,
             "example-environments": environments,
             **{f"example-{name}": functools.partial(example, name) for name in examples()},
             **{f"seeded-{seed}": functools.partial(seeded, seed) for seed in range(50)},

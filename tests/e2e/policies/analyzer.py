@@ -1,5 +1,6 @@
 """Asks network-config-analyzer which connections a set of NetworkPolicies allows."""
 
+import functools
 import ipaddress
 import re
 from collections import defaultdict
@@ -42,16 +43,19 @@ def with_listed_values(value, pods):
     return {key: item if key == "namespaceSelector" else with_listed_values(item, pods) for key, item in value.items()}
 
 
+@functools.cache
 def includes(connections, port):
     if connections == "All connections":
         return True
+    if connections.startswith("All but "):
+        return not includes(connections.removeprefix("All but "), port)
 
     number, protocol = port.split("/")
-    groups = re.findall(r"\{protocols:([A-Z, ]+),dst_ports:([\d,-]+)\}", connections)
+    groups = re.findall(r"\{protocols:(all but )?([A-Z, ]+)(?:,dst_ports:([\d,-]+))?\}", connections)
     assert groups and len(groups) == connections.count("{"), f"unknown output: {connections}"
-    for protocols, ranges in groups:
-        for ends in (text.split("-") for text in ranges.split(",")):
-            if protocol in protocols and int(ends[0]) <= int(number) <= int(ends[-1]):
+    for is_inverted, protocols, ranges in groups:
+        for ends in (text.split("-") for text in (ranges or "1-65535").split(",")):
+            if (protocol in protocols) != bool(is_inverted) and int(ends[0]) <= int(number) <= int(ends[-1]):
                 return True
     return False
 

@@ -13,15 +13,25 @@ network lan {{ cidr = 10.10.0.0/24, gateway = 10.10.0.1, reserved = 10.10.0.1..=
 control_plane {{ hosts = cp }}
 pool gpus {{ hosts = gpu, taint = false }}
 gateway front {{ addresses = 10.10.0.15, from = 10.10.0.0/24, certificate : secret {{ secret = "tls" }} }}
-storage files : nfs {{ server = "10.10.0.5:/export", capacity = 20TB }}
+storage files : {storage}
 queue red {{ gpus = 8{red} }}
 queue blue {{ gpus = 8 }}
 """
+# k3s applies policies too late to protect a file server, so a design that grants Roles cannot have both.
+STORAGE = {
+    "kubeadm": 'nfs { server = "10.10.0.5:/export", capacity = 20TB }',
+    "k3s": 'external { class = "files", access = [read_write_many] }',
+}
 SHOP = """let small = { namespace = "shop", pool = gpus, image = "example.com/app:1", cpu = 1, memory = 1GiB }
 workload db : service { ..small, port sql { number = 5432, protocol = tcp, namespaces = ["red"] } }
 workload api : service { ..small, reaches { workloads = [db] } }
 workload web : service { ..small, port http { number = 8000 } }
 workload password : manifest { namespace = "shop", file = "secret.yaml" }
+"""
+NAMED_SERVER = """storage nas : nfs { server = "nas.example.com:/export", capacity = 20TB }
+let small = { image = "example.com/app:1", cpu = 1, memory = 1GiB }
+workload member : batch { ..small, queue = blue }
+workload trusted : batch { ..small, queue = red }
 """
 EXTERNAL_SECRET = """apiVersion: external-secrets.io/v1
 kind: ExternalSecret
@@ -52,6 +62,10 @@ class Workload:
     def is_protected_from(self, caller):
         """Whether a design with `login` restricts the connection without the extra `network_policies`."""
         return bool(self.queue or caller.queue) or self.port not in ("", "open")
+
+
+def site(distribution="kubeadm", settings="", red=""):
+    return SITE.format(distribution=distribution, storage=STORAGE[distribution], settings=settings, red=red)
 
 
 def declaration(workload, dice):
@@ -99,9 +113,7 @@ def design(seed, settings=None):
 
     distribution = dice.choice(["kubeadm", "k3s"])
     seeded_settings = dice.choice(["", ", login {}", ', proxy { url = "http://10.10.0.3:3128" }'])
-    site = SITE.format(
-        distribution=distribution,
-        settings=settings or seeded_settings,
-        red=dice.choice(["", f", reaches {{ {dice.choice(EGRESS[1:])} }}"]),
-    )
-    return site + "".join(declaration(workload, dice) for workload in workloads), workloads
+    red = dice.choice(["", f", reaches {{ {dice.choice(EGRESS[1:])} }}"])
+
+    text = site(distribution, settings or seeded_settings, red)
+    return text + "".join(declaration(workload, dice) for workload in workloads), workloads

@@ -60,10 +60,14 @@ def matches(peer, end):
     return False
 
 
-def ports_of(text, destination):
+def ports_of(text, destination, tested):
     """A declared port is open only on the pods that have its name."""
     for first, last, protocol in re.findall(r"(\d+)-(\d+)/(\w+)", text):
-        yield from (f"{port}/{protocol}" for port in range(int(first), int(last) + 1))
+        for port in tested:
+            number, name = port.split("/")
+            if name == protocol and int(first) <= int(number) <= int(last):
+                yield port
+
     for port, name in re.findall(r"(\w+/\w+)(?:\((\S+)\))?", text):
         if not name or name in destination.ports:
             yield port
@@ -74,5 +78,5 @@ def open_ports(rows, source, destination, tested):
     ports = set()
     for row in rows:
         if matches(row["source"], source) and matches(row["destination"], destination):
-            ports |= tested if row["ports"] == "all" else set(ports_of(row["ports"], destination))
+            ports |= tested if row["ports"] == "all" else set(ports_of(row["ports"], destination, tested))
     return ports & tested
