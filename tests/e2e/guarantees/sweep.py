@@ -36,12 +36,21 @@ def judge_refusal(row: Row, errors: list[Diagnostic]) -> Cell:
     return Cell(row.name, "refused" if is_explained else "not built", errors)
 
 
+def is_bypass_stated(row: Row, bundle: Bundle) -> bool:
+    return bool(re.search(rf"The quota can be bypassed in [^.]*`{row.subject}`", bundle.first_page))
+
+
 def judge_bundle(row: Row, bundle: Bundle, warnings: list[Diagnostic]) -> Cell:
     faults = list(row.oracle(bundle, row.subject))
     reports = [found for found in warnings if is_about(found, row, row.topic)]
 
     if reports:
         return Cell(row.name, "warned" if faults else "false warning", [*faults, *map(str, reports)])
+    if row.name == "quota" and is_bypass_stated(row, bundle):
+        # Whoever gets a Role must stay under the quota.
+        is_guest = not bundle.all("RoleBinding", row.subject)
+        if not faults or is_guest:
+            return Cell(row.name, "warned" if faults else "false warning", [*faults, "the first page states a bypass"])
     if faults == [HOST_NETWORK] and any(is_about(found, row, "violates the Pod Security level") for found in warnings):
         return Cell(row.name, "warned", ["the cluster refuses the pod"])
     return Cell(row.name, "silently broken" if faults else "holds", faults)

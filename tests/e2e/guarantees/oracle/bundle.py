@@ -78,6 +78,7 @@ class Bundle:
     def __init__(self, directory: Path) -> None:
         self.objects = objects(directory / "kubernetes")
         self.has_control_plane = (directory / "control-plane").is_dir()
+        self.first_page = (directory / "README.md").read_text()
         files = directory.glob("install/*/values.yaml")
         self.values = {file.parent.name: values for file in files for values in load(file.read_text())}
 
