@@ -89,7 +89,8 @@ def pods_of(objects: list[Json]) -> list[Pods]:
     found = []
     for item in objects:
         spec, name = dig(item, "spec"), item["metadata"].get("name")
-        if name in pickers:
+        # A Kyverno policy has patterns of pods.
+        if name in pickers or item["apiVersion"].startswith("kyverno.io/"):
             continue
         if name in minima:
             spec = {**spec, "replicas": minima[name]}

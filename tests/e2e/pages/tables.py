@@ -162,9 +162,15 @@ def queues(page: Page, facts: Facts) -> Claims:
             yield f"queue cohort: {name}", cohort.strip("`").replace("/", "-"), spec.get("cohortName")
 
         local = [it for it in facts.all("LocalQueue") if it["spec"]["clusterQueue"] == name and source(it)]
-        namespace = row.get("Namespace, if different", "").strip("`") or name
-        if namespace != "see its link":
-            yield f"queue namespace: {name}", {namespace}, {it["metadata"]["namespace"] for it in local} or None
+        cell, actual = row.get("Namespace, if different", ""), {it["metadata"]["namespace"] for it in local}
+        if cell != "see its link":
+            listed = set(codes(cell)) or {name}
+            omitted = sum(map(int, re.findall(r"and (\d+) more", cell)))
+            yield (
+                f"queue namespaces: {name}",
+                (listed, omitted),
+                (listed & actual, len(actual - listed)) if actual else None,
+            )
 
         members = [own for own, line in each(page, "Workload") if line.get("Queue") == name]
         if members and "GPUs that workloads request" in row:
