@@ -1,11 +1,14 @@
 """Runs the network steps of a host with the real netplan, ufw and iproute2 of the stock image."""
 
 import os
+import re
 import socket
 from pathlib import Path
 
+import preflight
 import yaml
 
+from kit.bundle import install_plan
 from kit.namespaces import add_node, inside, ip
 from kit.runner import REPOSITORY, aic, sh
 
@@ -19,6 +22,12 @@ UNRELATED = {
     "wifis": {"wlan0": {"access-points": {"office": {"password": "not-a-secret"}}, **DHCP}},
     "tunnels": {"vpn": {"mode": "gre", "local": "192.0.2.5", "remote": "192.0.2.6"}},
 }
+HEADERS_PACKAGE = """Package: linux-headers-generic
+Version: 1
+Architecture: all
+Maintainer: lab
+Description: an empty package
+"""
 COMPETING = {
     "name": {"ethernets": {PORT: DHCP}},
     "MAC address": {"ethernets": {"old": {"match": {"macaddress": MAC}, **DHCP}}},
@@ -159,10 +168,53 @@ def firewall():
     host("aic-host firewall 192.0.2.0/26")
     assert accepts(office, 22) and not accepts(office, 6443)
 
+    # A gateway gets `from`, and then loses one of its routes.
+    host("aic-host firewall any+tcp+443 any+tcp+5432")
+    assert accepts(office, 443) and accepts(office, 5432)
+    host("aic-host firewall 192.0.2.0/26+tcp+443 192.0.2.0/26+tcp+5432 192.0.2.0/26+vrrp")
+    assert accepts(node, 443) and accepts(node, 5432)
+    assert not accepts(office, 443) and not accepts(office, 5432)
+    host("aic-host firewall 192.0.2.0/26+tcp+443")
+    assert accepts(node, 443) and not accepts(node, 5432)
+    assert "from 192.0.2.0/26 to 224.0.0.18" not in host("ufw show added")
+    host("aic-host firewall 192.0.2.0/26")
+
     # The administrator has already deleted a rule.
     host("ufw delete allow from 192.0.2.0/26; aic-host firewall any+tcp+22")
     assert not accepts(node, 10250)
     assert "route" not in host("ufw show added")
+
+
+def kernel_hold():
+    """The real apt reads the list of packages that unattended upgrades skip."""
+
+    def held(fields=""):
+        design = preflight.SRIOV.replace("cluster lab {", f"cluster lab {{ {fields}")
+        Path("cluster.aic").write_text(design)
+        aic("build", "cluster.aic", "-o", "build")
+        sh("cp", "build/hosts/gpus/apt-nvidia.conf", ROOT / "etc/apt/apt.conf.d/91aic-nvidia")
+        for step in install_plan()["steps"]:
+            if step["name"] == "kernel-updates":
+                host(f"{step['unless']} || {step['run']}; {step['unless']}")
+
+        option = "Unattended-Upgrade::Package-Blacklist"
+        patterns = host(f"apt-config dump --no-empty --format %v%n {option}")
+        packages = ("linux-image-generic", "nvidia-driver-580", "openssl")
+        return [name for name in packages if any(re.match(own, name) for own in patterns.split())]
+
+    start_host()
+    assert held() == ["linux-image-generic", "nvidia-driver-580"]
+    assert held("keep { kernel = true },") == ["nvidia-driver-580"]
+
+    put(f"/var/lib/dkms/nvidia/kernel-{os.uname().release}-x86_64/module/nvidia-uvm.ko", "")
+    assert held() == ["linux-image-generic", "nvidia-driver-580"], "a new kernel has no headers"
+
+    put("/tmp/headers/DEBIAN/control", HEADERS_PACKAGE, 0o644)
+    host("dpkg-deb --build /tmp/headers; dpkg --install /tmp/headers.deb")
+    assert held() == ["nvidia-driver-580"]
+
+    host("rm -r /var/lib/dkms")
+    assert held() == ["linux-image-generic", "nvidia-driver-580"]
 
 
 def trust():
@@ -209,6 +261,7 @@ TESTS = {
     "stock-ports-pattern": shared_pattern,
     "stock-ports-words": owners_words,
     "stock-firewall": firewall,
+    "stock-kernel-hold": kernel_hold,
     "stock-trust": trust,
     "stock-flannel": flannel,
 }

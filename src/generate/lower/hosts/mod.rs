@@ -274,22 +274,36 @@ fn modules(c: &Compilation, pool: &Pool) -> Option<HostFile> {
     (!modules.is_empty()).then(|| HostFile::at(effects::MODULES, "modules.conf", path, text))
 }
 
-/// New libraries do not work with the loaded module. Source: kubespray, issue 8540. Signed modules
-/// are packaged for each kernel, so a new kernel would start without the held driver.
-fn driver_upgrades(c: &Compilation, pool: &Pool) -> Option<HostFile> {
-    let cluster = &c.design.cluster;
+/// New libraries do not work with the loaded module. Source: kubespray, issue 8540.
+fn holds_driver(c: &Compilation, pool: &Pool) -> bool {
     let has_nvidia = pool.gpu.is_some() && c.design.gpu_vendor(pool) == GpuVendor::Nvidia;
-    if !has_nvidia || !cluster.host_gpu_driver || c.design.os_of(pool).family() != Family::Ubuntu {
+    has_nvidia
+        && c.design.cluster.host_gpu_driver
+        && c.design.os_of(pool).family() == Family::Ubuntu
+}
+
+/// Signed modules are packaged for each kernel, so a new kernel would start without the held
+/// driver. `aic-host kernel-updates` lifts the hold on a host whose driver DKMS builds.
+pub(super) fn holds_kernel(c: &Compilation, pool: &Pool) -> bool {
+    holds_driver(c, pool) && !c.design.keeps(pool, Kept::Kernel)
+}
+
+fn driver_upgrades(c: &Compilation, pool: &Pool) -> Option<HostFile> {
+    if !holds_driver(c, pool) {
         return None;
     }
 
     let path = "/etc/apt/apt.conf.d/91aic-nvidia";
-    let text = format!(
+    let mut text = format!(
         "# {path}: after a driver upgrade, new GPU pods fail until the next reboot.\n\
-        Unattended-Upgrade::Package-Blacklist {{ \".*nvidia\"; \"cuda-drivers\"; }};\n\
-        # A new kernel would have no module of the held driver.\n\
-        Unattended-Upgrade::Package-Blacklist {{ \"linux-(?!base|firmware|libc-dev)\"; }};\n"
+        Unattended-Upgrade::Package-Blacklist {{ \".*nvidia\"; \"cuda-drivers\"; }};\n"
     );
+    if holds_kernel(c, pool) {
+        text += "# A new kernel would have no module of the held driver. With DKMS, 92aic-dkms \
+            replaces this entry.\n\
+            Unattended-Upgrade::Package-Blacklist::aic-kernel \
+            \"linux-(?!base|firmware|libc-dev)\";\n";
+    }
     Some(HostFile::at(effects::DRIVER_HOLD, "apt-nvidia.conf", path, text))
 }
 

@@ -122,6 +122,12 @@ fn add_steps(builder: &mut Builder) {
         builder.step(step.unless(format!("systemctl is-enabled --quiet {name}")));
     }
 
+    builder.pool_step(|pool| {
+        let title = "Allow kernel updates if DKMS builds the NVIDIA driver";
+        hosts::holds_kernel(c, pool)
+            .then(|| checked(effects::DRIVER_HOLD, "kernel-updates", title, ""))
+    });
+
     let rules = super::firewall::rules(design, &c.topology).join(" ");
     let title = "Open the ports in ufw or firewalld";
     builder.pool_step(|_| Some(checked(effects::FIREWALL_RULES, "firewall", title, &rules)));
