@@ -12,6 +12,7 @@ import lab
 import operations
 import owners
 import rollouts
+import snapshots
 import states
 import topology
 import traffic
@@ -19,7 +20,7 @@ import traffic
 from kit.runner import main
 
 TESTS = clusters.TESTS | states.TESTS | infiniband.TESTS | topology.TESTS | operations.TESTS | traffic.TESTS
-TESTS |= chat.TESTS | owners.TESTS | kept.TESTS | rollouts.TESTS
+TESTS |= chat.TESTS | owners.TESTS | kept.TESTS | rollouts.TESTS | snapshots.TESTS
 
 if __name__ == "__main__":
     if "AIC_SCRIPT" in os.environ:

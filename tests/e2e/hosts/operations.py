@@ -289,7 +289,9 @@ def replace_first_server():
 
 
 def remove_live_server():
+    lab.hosts["ws-1"].run("systemctl start aic-snapshot; ls /var/backups/aic-etcd/*.tar")
     guide("remove.yml", "ws-1", AIC_CONFIRM="three").says("The etcd member ws-1")
+    assert lab.hosts["ws-1"].run("ls -A /var/backups/aic-etcd") == "", "the host keeps the keys"
     assert wait(api_answers, 60) and members() == ["ws-0", "ws-2"] and "ws-1" not in nodes()
     guide("site.yml --limit", "ws-1")
     assert members() == ["ws-0", "ws-1", "ws-2"]

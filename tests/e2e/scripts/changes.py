@@ -87,7 +87,7 @@ COMMANDS = [
     Rule(rf"systemctl disable {NODE}$|kubeadm reset |(k3s|rke2)-killall\.sh", "services", "reset"),
     Rule(r"kubeadm (init|join|upgrade node phase) ", "services", "kubernetes"),
     Rule(r"kubeadm upgrade (apply|node) ", "services", "upgrade"),
-    Rule(r"(k3s|rke2) etcd-snapshot ", "services", "upgrade backup"),
+    Rule(r"(k3s|rke2) etcd-snapshot ", "services", "upgrade backup snapshots"),
 ]
 
 FILES = [
@@ -96,7 +96,7 @@ FILES = [
     Rule(r"(/usr/local/share/ca-certificates|/etc/pki/ca-trust/source/anchors)/", "security", "ca"),
     Rule(rf"{DROP_IN}\d+-aic-ca\.conf$", "security", "ca"),
     Rule(rf"/etc/security/limits\.d/|{DROP_IN}90-aic\.conf$", "security", "limits"),
-    Rule(r"/etc/apt/apt\.conf\.d/91aic-nvidia$", "security", "driver-hold"),
+    Rule(r"/etc/apt/apt\.conf\.d/(91aic-nvidia|92aic-dkms)$", "security", "driver-hold"),
     Rule(r"/etc/(modprobe|modules-load)\.d/", "kernel", "modules", "kernel"),
     Rule(r"/etc/default/grub|/etc/aic/kernel-cmdline$", "kernel", "kernel-arguments", "kernel"),
     Rule(r"/etc/sysctl\.d/", "kernel", "sysctls"),
@@ -130,8 +130,8 @@ FILES = [
     Rule(r"/var/lib/rancher/\w+/agent/kubelet\.kubeconfig$", "services", f"{INSTALLS} reset certificate-timer"),
     Rule(r"/var/lib/rancher/", "services", f"{INSTALLS} reset"),
     Rule(r"/etc/systemd/system/aic-snapshot\.", "services", "snapshots"),
-    Rule(r"/var/backups/aic-etcd/", "disks", "snapshots reset"),
-    Rule(r"/var/backups/aic-before-", "disks", "upgrade"),
+    Rule(r"/var/backups/aic-etcd/", "disks", "snapshots reset erase"),
+    Rule(r"/var/backups/aic-before-", "disks", "upgrade erase"),
 ]
 
 # The rules for the words of a kernel command line.

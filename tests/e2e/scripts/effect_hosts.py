@@ -50,6 +50,9 @@ STATES = {
     r"aic-kubeadm handler": "provide containerd; put /etc/containerd/config.toml '[runtimes.nvidia]'",
     r" certificates": "mark expiring",
     r"aic-kubeadm snapshot$": "put /var/lib/etcd/member/snap/db",
+    r"aic-rancher snapshot ": s.K3S_ETCD,
+    r" erase-snapshots": s.OLD_SNAPSHOTS,
+    r"aic-host kernel-updates": s.DKMS,
     r"aic-kubeadm credentials": "cd /etc/kubernetes; put aic/encryption.yaml; put aic/discovery.conf\n"
     "[ -e aic/discovery.sh ] || put aic/discovery.sh :",
     r" reset": s.MOUNTED_VOLUME + s.CNI,

@@ -231,10 +231,13 @@ def snapshots():
     second.refuses("aic-kubeadm snapshot", "/var/lib/etcd/member")
     assert sorted(os.listdir(directory)) == names[2:]
 
-    copy = shutil.copy(directory / names[-1], "/var/tmp/etcd.tar")
-    assert sh("tar", "-xOf", copy, "about").startswith("lab v1.34.")
     for host in hosts:
         host.run_steps("reset", "server")
+    assert sorted(os.listdir(directory)) == names[2:]
+
+    copy = shutil.copy(directory / names[-1], "/var/tmp/etcd.tar")
+    assert sh("tar", "-xOf", copy, "about").startswith("lab v1.34.")
+    second.run_steps("erase-snapshots", "server")
     assert not os.listdir(directory)
 
     damaged = Path("/var/tmp/damaged.tar")

@@ -81,7 +81,7 @@ k3s() {
   case $* in
     --version) cat /world/release-k3s ;;
     token*) echo token ;;
-    'etcd-snapshot save'*) put "$database/snapshots/aic-backup-a-1.zip" ;;
+    'etcd-snapshot save'*) put "$database/snapshots/$last-a-1.zip" ;;
     'etcd-snapshot delete'*) rm "$database/snapshots/$last" ;;
     server*) mkdir -p "$database/etcd/member" && cp "${last#*=}" "$database/etcd/member/db" ;;
   esac
@@ -164,7 +164,8 @@ case $program in
   hostnamectl) echo "$last" >/world/name ;;
   swapoff) echo header >/proc/swaps ;;
   apt-get | dnf) case $* in *'install -y'*) mark installed ;; esac ;;
-  dpkg-query | rpm) is installed && echo installed ;;
+  dpkg-query | rpm)
+    if is packages; then cat /world/packages; else is installed && echo installed; fi ;;
   ufw | firewall-cmd) case $* in status*) echo 'Status: active' ;; *--list-sources) echo 192.0.2.0/24 ;; show* | *--list*) echo "$last" ;; *) effect ;; esac ;;
   getenforce) if is permissive; then echo Permissive; else echo Enforcing; fi ;;
   selinuxenabled) ! is no-selinux ;;

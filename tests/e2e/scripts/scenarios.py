@@ -32,6 +32,19 @@ REPLICA, BACKING_IMAGE = f"/var/data/replicas/pvc-{UID}-1a2b3c4d", "/var/data/ba
 REPLICAS = f"put {REPLICA}/volume.meta; put {BACKING_IMAGE}/backing; put /var/data/replicas/database/file\n"
 LOGICAL_VOLUMES = f"put /world/volumes '  data/{UID}\\n  data/home\\n  data/{UID}-copy\\n  other/{UID}'"
 
+DKMS = """provide dpkg-query; mkdir -p /etc/apt/apt.conf.d
+put /var/lib/dkms/nvidia/kernel-a-x86_64/module/nvidia-uvm.ko.zst
+put /world/packages 'installed dkms\\ninstalled linux-headers-generic'
+"""
+KERNEL_RELEASE = "/etc/apt/apt.conf.d/92aic-dkms"
+# A wrong clock has dated these files in the future.
+OLD_SNAPSHOTS = "for n in 1 2 3 4 5; do put /var/backups/aic-etcd/20300101T0${n}0000Z.tar; done\n"
+KEEPS_SNAPSHOTS = "[ $(ls /var/backups/aic-etcd/*Z.tar | wc -l) -ge 5 ]"
+HAS_NEW_SNAPSHOT = """ls /world/lease-aic-snapshot-a
+cd /var/backups/aic-etcd; [ $(ls -A | wc -l) = 5 ]"""
+# The alert must not miss a run that has saved nothing.
+REPORTS_ONLY_SUCCESS = "[ ! -e /world/lease-aic-snapshot-a ] || ls /var/backups/aic-etcd/*T00*.tar"
+
 HOST = [
     checked("aic-host hostname", "put /world/name fresh; put /etc/hosts; mkdir -p /etc/cloud/cloud.cfg.d"),
     checked("aic-host swap", "put /proc/swaps 'header\\n/swap'"),
@@ -92,6 +105,40 @@ HOST = [
         "aic-host firewall 110.0.0.0/8+tcp+80",
         "provide ufw; put /var/lib/aic/firewall 10.0.0.0/8+tcp+80",
         result="grep 'delete.* 10.0.0.0/8' /world/effects",
+    ),
+    # The gateway now has `from`.
+    checked(
+        "aic-host firewall 10.0.0.0/8+tcp+443",
+        "provide ufw; put /var/lib/aic/firewall 'any+tcp+22 any+tcp+443 10.0.0.0/8+vrrp'",
+        invariant="! grep 'delete.*port 22' /world/effects",
+        result="cd /world; grep 'delete.*from any.*443' effects; grep delete.*224.0.0.18 effects",
+    ),
+    # Only the port 80 of the first source is in both an old and a new rule.
+    checked(
+        "aic-host firewall any+tcp+80,81 10.0.0.0/8+tcp+90 any+udp+90",
+        "mark active-firewalld; put /var/lib/aic/firewall 'any+tcp+80,90 any+tcp+81 ::/0+vrrp'",
+        invariant="! grep 'remove.*port=8[01]' /world/effects",
+        result="cd /world; grep 'remove.*=rule  port port=90' effects; grep remove.*vrrp effects",
+    ),
+    checked("aic-host kernel-updates", DKMS, result=f"ls {KERNEL_RELEASE}"),
+    # The kernel is held again without DKMS, without new headers, or if DKMS builds only an add-on.
+    *[
+        checked(
+            "aic-host kernel-updates",
+            f"{DKMS}put {KERNEL_RELEASE}; {change}",
+            result=f"[ ! -e {KERNEL_RELEASE} ]",
+        )
+        for change in (
+            "rm -r /var/lib/dkms",
+            "put /world/packages 'installed linux-headers-6.8.0-1-generic'",
+            "cd /var/lib/dkms/nvidia/*/module; mv nvidia-uvm.ko.zst nvidia-fs.ko.zst",
+        )
+    ],
+    Scenario("aic-host snapshot-space /var 1"),
+    Scenario(
+        "aic-host store-snapshot /tmp/new about",
+        OLD_SNAPSHOTS + "put /tmp/new/about",
+        invariant=KEEPS_SNAPSHOTS,
     ),
     checked("aic-host network-manager", "mark active-NetworkManager"),
     checked("aic-host multipath", "mark active-multipathd; put /sys/block/dm-0/dm/uuid LVM"),
@@ -187,8 +234,6 @@ WITH_CGROUPS = """provide containerd; put /etc/containerd/config.toml 'version =
 [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]\\nSystemdCgroup = true'
 """
 ETCD_DATA = "put /var/lib/etcd/member/snap/db; put /etc/kubernetes/aic/init.yaml 'clusterName: lab'\n"
-# A wrong clock has dated these files in the future.
-OLD_SNAPSHOTS = "for hour in 1 2 3 4 5; do put /var/backups/aic-etcd/20300101T0${hour}0000Z.tar; done\n"
 SNAPSHOT_ARCHIVE = """cd /tmp/from; echo data | openssl dgst -sha256 -binary >>snapshot; tar -cf ../etcd.tar *
 """
 KUBEADM = [
@@ -204,15 +249,26 @@ KUBEADM = [
     Scenario("aic-kubeadm init https://api.test", SERVER + "mkdir /var/lib/etcd/lost+found", check=IS_JOINED),
     Scenario("aic-kubeadm join", SERVER + "put kubernetes/aic/discovery.conf", check=IS_JOINED),
     Scenario("aic-kubeadm credentials server", JOINED + "cp /bundle/control-plane/discovery.sh kubernetes/aic"),
-    Scenario("aic-kubeadm reset", JOINED + MOUNTED_VOLUME, invariant=KEEPS_VOLUME, optional=ERASE),
+    Scenario(
+        "aic-kubeadm reset",
+        JOINED + MOUNTED_VOLUME + OLD_SNAPSHOTS,
+        invariant=f"{KEEPS_SNAPSHOTS}; {KEEPS_VOLUME}",
+        optional=ERASE,
+    ),
+    Scenario(
+        "aic-kubeadm erase-snapshots",
+        OLD_SNAPSHOTS + "put /var/backups/aic-before-v1.36.2-1.db; put /var/backups/other.db",
+        result='[ "$(find /var/backups -type f)" = /var/backups/other.db ]',
+        optional=ERASE,
+    ),
     Scenario("aic-kubeadm kubelet", JOINED),
     Scenario("PROCESS_ENDS=yes aic-kubeadm control-plane", JOINED + "put kubernetes/aic/audit-policy.yaml"),
     Scenario("aic-kubeadm snapshot v1.36.2", JOINED),
     Scenario(
         "aic-kubeadm snapshot",
         JOINED + ETCD_DATA + OLD_SNAPSHOTS,
-        invariant="[ $(ls /var/backups/aic-etcd | wc -l) -ge 5 ]",
-        result="cd /var/backups/aic-etcd; [ $(ls -A | wc -l) = 5 ]; tar -tf *T00*.tar snapshot keys.tar",
+        invariant=f"{KEEPS_SNAPSHOTS}; {REPORTS_ONLY_SUCCESS}",
+        result=f"{HAS_NEW_SNAPSHOT}; tar -tf *T00*.tar snapshot keys.tar",
     ),
     Scenario("aic-kubeadm restore-snapshot /tmp/etcd.tar https://api.test", SERVER + SNAPSHOT + SNAPSHOT_ARCHIVE),
     Scenario("aic-kubeadm backup /tmp", JOINED),
@@ -225,6 +281,7 @@ KUBEADM = [
     Scenario("aic-renewal lock", "put /world/lock 'b 2029-01-01T00:00:00Z 1'", replaced="/world/lock"),
     Scenario("aic-renewal unlock", "put /world/lock 'a 2030-01-01T00:00:00Z 1'"),
     Scenario("aic-renewal report a 2031-01-01"),
+    Scenario("aic-renewal report-snapshot"),
 ]
 
 K3S = """put /world/release-k3s 'k3s version v1'; mkdir -p /etc/rancher/k3s/config.yaml.d
@@ -242,6 +299,12 @@ DATA_DIRECTORY = """put /etc/rancher/k3s/config.yaml 'data-dir: "/var/k3s"'\n"""
 MOVED_SERVER = K3S_SERVER + DATA_DIRECTORY + "mv /var/lib/rancher/k3s /var/k3s; ln -s /var/k3s /var/lib/rancher/k3s\n"
 MANIFEST = "server/manifests/traefik.yaml"
 OWN_SETTINGS = "/etc/rancher/k3s/config.yaml.d/90-site.yaml"
+K3S_DATA = "/var/lib/rancher/k3s/server"
+K3S_ETCD = f"put {K3S_DATA}/db/etcd/member/snap/db\n"
+# The second file is in a patched `etcd-snapshot-dir`.
+K3S_SNAPSHOTS = [f"{K3S_DATA}/db/snapshots/manual", f"{K3S_DATA}/own/daily-a-1893456000.zip"]
+WITH_SNAPSHOTS = OLD_SNAPSHOTS + "".join(f"put {path}\n" for path in K3S_SNAPSHOTS)
+KEEPS_TOKEN = "cat /etc/rancher/k3s/token /var/backups/aic-etcd/k3s-*.token | grep data"
 RANCHER = [
     checked(
         "aic-rancher install k3s server v2 https://mirror.test/get-k3s",
@@ -274,6 +337,37 @@ RANCHER = [
     Scenario("aic-rancher restart k3s server", K3S_SERVER),
     Scenario("aic-rancher agent-token k3s server", K3S_SERVER),
     Scenario("aic-rancher reset k3s server", K3S_SERVER + MOUNTED_VOLUME, invariant=KEEPS_VOLUME, optional=ERASE),
+    Scenario(
+        "aic-rancher reset k3s server",
+        K3S_SERVER + K3S_ETCD + WITH_SNAPSHOTS,
+        invariant=f"ls {' '.join(K3S_SNAPSHOTS)}; {KEEPS_SNAPSHOTS}; {KEEPS_TOKEN}",
+        result=f"[ $(find /var/lib/rancher /etc/rancher -type f | wc -l) = {len(K3S_SNAPSHOTS)} ]",
+        optional=ERASE,
+    ),
+    # No step would erase the token of a cluster with external etcd.
+    Scenario(
+        "aic-rancher reset k3s server",
+        K3S_SERVER + "put /etc/rancher/k3s/config.yaml 'datastore-endpoint: https://etcd.test'",
+        invariant="[ ! -e /var/backups ]",
+        optional=ERASE,
+    ),
+    Scenario(
+        "aic-rancher erase-snapshots k3s server",
+        WITH_SNAPSHOTS + "put /var/backups/aic-etcd/k3s-0123abcd.token",
+        result='[ -z "$(find /var -type f)" ]',
+        optional=ERASE,
+    ),
+    Scenario(
+        "aic-rancher snapshot k3s server lab",
+        K3S_SERVER + K3S_ETCD + WITH_SNAPSHOTS,
+        invariant=f"ls {' '.join(K3S_SNAPSHOTS)}; {KEEPS_SNAPSHOTS}; {REPORTS_ONLY_SUCCESS}",
+        result=f"{HAS_NEW_SNAPSHOT}; tar -tf *T00*.tar about snapshot.zip keys.tar",
+    ),
+    Scenario(
+        "aic-rancher restore-snapshot k3s server /tmp/etcd.tar https://api.test",
+        K3S + SNAPSHOT + SNAPSHOT_ARCHIVE,
+        result=f"ls /etc/token {K3S_DATA}/db/etcd/member/db",
+    ),
     Scenario("aic-rancher backup k3s server /tmp", K3S_SERVER),
     Scenario(
         "aic-rancher restore k3s server /tmp/from",

@@ -6,6 +6,7 @@ etc=/etc/rancher/k3s mirror=http://mirror.test
 setting() { cat $etc/config.yaml $etc/config.yaml.d/*.yaml 2>/dev/null | sed -n "s/^$1: //p" | tr -d '"'; }
 lib=$(setting data-dir)
 lib=${lib:-/var/lib/rancher/k3s}
+database=$lib/server/db/etcd/member/snap/db
 vip() { grep -A1 "name: $1\$" "$lib/agent/pod-manifests/kube-vip.yaml" | sed -n 's/.*value: //p' | tr -d '"'; }
 
 install_k3s() {
@@ -47,7 +48,14 @@ case $1 in
   --version) echo "k3s version $(cat /etc/k3s-release) (stub)" ;;
   kubectl) exec "$@" ;;
   token) kubeadm token create --kubeconfig $etc/k3s.yaml ;;
+  etcd-snapshot)
+    snapshots=$lib/server/db/snapshots
+    if [ "$2" = delete ]; then rm "$snapshots/$3" && exit; fi
+    install -D "$database" "$snapshots/$4-$(uname -n)-$(date +%s)" ;;
   server | agent)
+    if [ "${2:-}" = --cluster-reset ]; then install -D "${3#*=}" "$database" && exit; fi
+    # The real snapshot has the keys. The stub's database has only a random line.
+    [ "$1" = agent ] || [ -e "$database" ] || install -D /proc/sys/kernel/random/uuid "$database"
     export no_proxy='*' NO_PROXY='*'
     sysctl -qw net.ipv4.ip_forward=1 && systemctl start containerd
     if [ -z "$(setting server)" ] && [ -e "$lib/agent/pod-manifests/kube-vip.yaml" ]; then

@@ -190,6 +190,7 @@ tests |= {f"launch-{name}": functools.partial(launch.test, *case) for name, case
 tests |= rdma.TESTS
 tests |= {
     "alerts-fence": alerts.test_fence,
+    "alerts-snapshots": alerts.test_snapshots,
     "alerts-rails": alerts.test_rails,
     "checkpoint": checkpoint.test,
     "ray": test_ray,

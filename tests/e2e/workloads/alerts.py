@@ -4,7 +4,7 @@ import json
 import re
 from pathlib import Path
 
-from kit.bundle import EPHEMERAL_METRICS, build, objects, read_plan
+from kit.bundle import EPHEMERAL_METRICS, build, install_plan, objects, read_plan
 from kit.runner import EXAMPLES, aic, sh
 
 UNREACHABLE = "node.kubernetes.io/unreachable"
@@ -19,6 +19,7 @@ def series(plan, design, hostname, devices):
     for index, host in enumerate(host for host in plan["hosts"] if host["pool"]):
         node = f"ip-10-0-0-{index}" if plan["cluster"]["distribution"] == "eks" else host["name"]
         yield "kube_node_info", {"node": node}, 1, 1
+        yield "kube_lease_renew_time", {"lease": f"aic-snapshot-{node}"}, 25000, -25000
         yield (
             "kube_node_labels",
             {"node": node} | {f"label_{sanitize(key)}": value for key, value in host["labels"].items()},
@@ -237,6 +238,38 @@ def fence_case(owner: str, fires: bool, access: str = "", deleted: str = "_x5 38
         "input_series": [{"series": metric + selector(labels), "values": values} for metric, labels, values in rows],
         "promql_expr_test": [{"expr": query, "eval_time": "25m", "exp_samples": samples}],
     }
+
+
+def snapshot_case(node: str, hours: list[float], fires: bool) -> dict:
+    """The host saves a snapshot at each of these hours of one day. Each sample is 15 minutes."""
+    saved = [[hour for hour in hours if hour <= quarter / 4] for quarter in range(97)]
+    renewed = " ".join(str(int(own[-1] * 3600)) if own else "_" for own in saved)
+    inputs = [
+        {"series": "kube_node_info" + selector({"node": node}), "values": "1x96"},
+        {"series": f'kube_lease_renew_time{{lease="aic-snapshot-{node}"}}', "values": renewed},
+        # The snapshots of another host must not hide the failure.
+        {"series": 'kube_lease_renew_time{lease="aic-snapshot-other"}', "values": "0+900x96"},
+    ]
+
+    firing = 'ALERTS{alertname="EtcdBackupOld", alertstate="firing"}'
+    query = f"group by (node) (max_over_time({firing}[1d]))"
+    samples = [{"labels": selector({"node": node}), "value": 1}] if fires else []
+    return {
+        "interval": "15m",
+        "input_series": inputs,
+        "promql_expr_test": [{"expr": query, "eval_time": "24h", "exp_samples": samples}],
+    }
+
+
+def test_snapshots() -> None:
+    build("production")
+    write_rules()
+    node = install_plan()["servers"][0]
+
+    new_host = snapshot_case(node, [6.25, 12, 18.25, 24], False)
+    one_failure = snapshot_case(node, [0, 6, 18, 24], True)
+    never_saved = snapshot_case(node, [], True)
+    evaluate([new_host, one_failure, never_saved], interval="15m")
 
 
 def test_fence() -> None:

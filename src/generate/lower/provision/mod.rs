@@ -11,6 +11,7 @@ mod host;
 mod kept;
 pub(super) mod ports;
 mod site;
+pub(super) mod snapshots;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -179,9 +180,9 @@ pub(crate) enum Phase {
     /// Creates or joins the cluster, after the host has rebooted.
     Join,
     Upgrade,
-    /// Removes Kubernetes, and keeps the data of volumes.
+    /// Removes Kubernetes, and keeps the data of volumes and the etcd snapshots.
     Reset,
-    /// Deletes the data of volumes after a reset.
+    /// Deletes the data of volumes and the etcd snapshots after a reset.
     Erase,
 }
 
@@ -305,6 +306,8 @@ pub(super) struct Builder<'a> {
     artifacts: &'a mut Artifacts,
     /// The systemd units that start containerd.
     units: &'a [&'a str],
+    /// The command that deletes the etcd snapshots of a host.
+    erase_snapshots: String,
 }
 
 impl<'a> Builder<'a> {
@@ -330,7 +333,7 @@ impl<'a> Builder<'a> {
             ..Default::default()
         };
 
-        let mut builder = Self { c, plan, artifacts, units };
+        let mut builder = Self { c, plan, artifacts, units, erase_snapshots: String::new() };
         builder.script("aic-host", include_str!("scripts/aic-host.sh"));
         host::add(&mut builder);
         builder
@@ -509,23 +512,14 @@ impl<'a> Builder<'a> {
         );
     }
 
-    /// Schedules the snapshots that kubeadm's etcd members keep on their own hosts.
-    pub fn snapshots(&mut self) {
-        let units = [
-            include_str!("scripts/aic-snapshot.service"),
-            include_str!("scripts/aic-snapshot.timer"),
-        ];
-        self.timer(
-            effects::SNAPSHOTS,
-            "snapshot",
-            "Schedule the snapshots of etcd",
-            units,
-            SERVERS,
-        );
-    }
+    /// `backup` schedules the snapshots.
+    pub fn snapshots(&mut self) {}
 
-    /// Schedules the backups of the design. `command` runs a command of the distribution's script.
+    /// Schedules the snapshots and the backups of etcd. `command` runs a command of the
+    /// distribution's script.
     pub fn backup(&mut self, command: impl Fn(&str) -> String) {
+        snapshots::add(self, &command("snapshot"));
+        self.erase_snapshots = command("erase-snapshots");
         backup::add(self, &command("backup"), &command("restore"));
     }
 
@@ -584,6 +578,7 @@ impl<'a> Builder<'a> {
     /// Writes the playbooks, and returns the plan. `software` names what the steps download,
     /// and `runtime` is the data directory of containerd.
     pub fn finish(mut self, software: &str, runtime: &str) -> InstallPlan {
+        snapshots::add_erasure(&mut self);
         host::add_erasure(&mut self);
         self.plan.site.describe(self.c, runtime, self.artifacts);
         self.plan.hardware = hardware::of_pools(self.c);

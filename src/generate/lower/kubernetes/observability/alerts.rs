@@ -12,6 +12,7 @@ use super::super::super::kinds::string_map;
 use super::super::super::object::Document;
 use super::super::Input;
 use crate::generate::lower::artifacts::operations::for_bundle;
+use crate::generate::lower::provision::snapshots;
 use crate::language::design::Scheduler;
 use crate::language::design::{
     Backup, Component, ControlPlane, Design, Distribution, GpuVendor, HostId, Pool, PoolId, Rdma,
@@ -166,6 +167,7 @@ fn control_plane_alerts(d: &Design) -> Vec<Rule> {
         .chain(host_down(d, &plane.hosts, &impact))
         .chain(members)
         .chain(plane.backup.as_ref().map(backup_old))
+        .chain(snapshot_old(d, plane))
         .chain(certificates_expire(d))
         .collect()
 }
@@ -181,6 +183,36 @@ fn backup_old(backup: &Backup) -> Rule {
         format!("No backup has succeeded in twice its interval of {}.", backup.every),
         "control_plane.etcd",
     )
+}
+
+/// The nodes whose Lease shows a snapshot from the last hour.
+const RECENT_SNAPSHOTS: &str = concat!(
+    r#"label_replace(abs(time() - kube_lease_renew_time{lease=~"aic-snapshot-.+"}) < 3600, "#,
+    r#""node", "$1", "lease", "aic-snapshot-(.+)")"#,
+);
+
+/// A host has no Lease before its first snapshot, so the alert waits longer than the interval of
+/// six hours.
+fn snapshot_old(d: &Design, plane: &ControlPlane) -> Option<Rule> {
+    if !snapshots::are_scheduled(d) {
+        return None;
+    }
+
+    let nodes = pattern(d, &plane.hosts);
+    let mut rule = alert(
+        "EtcdBackupOld".into(),
+        format!(
+            "group by (node) (kube_node_info{{node=~\"{nodes}\"}}) unless on (node) \
+            {RECENT_SNAPSHOTS}"
+        ),
+        "7h",
+        "warning",
+        "A control plane host has not saved its last scheduled etcd snapshot.",
+        "control_plane",
+    );
+    let runbook = "Run `journalctl -u aic-snapshot` on the host that the `node` label names.";
+    rule.annotations.insert("runbook".into(), runbook.into());
+    Some(rule)
 }
 
 fn certificates_expire(d: &Design) -> Option<Rule> {

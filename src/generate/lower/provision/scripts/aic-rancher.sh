@@ -6,6 +6,9 @@
 # shellcheck disable=SC2317 # The last line calls the functions by name.
 set -eu
 state=/var/lib/aic
+archives=/var/backups/aic-etcd
+# k3s and RKE2 end the name of a snapshot with its time in seconds.
+snapshot_name='*-[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]'
 PATH=$PATH:/opt/aic/bin:/usr/local/bin:/opt/rke2/bin
 
 fail() {
@@ -36,6 +39,14 @@ setting() {
     value=${own:-$value}
   done
   echo "${value%/}"
+}
+
+# Sets AIC_KUBECTL, which aic-renewal also reads.
+find_kubectl() {
+  kubectl=$lib/bin/kubectl kubeconfig=$etc/$name.yaml
+  [ "$name" != k3s ] || kubectl='k3s kubectl'
+  [ "$role" = server ] || kubeconfig=$lib/agent/kubelet.kubeconfig
+  export AIC_KUBECTL="$kubectl --kubeconfig $kubeconfig"
 }
 
 # Installation
@@ -182,8 +193,34 @@ erase_settings() {
   done
 }
 
-# The upstream uninstall scripts also delete local volumes and cross into mounted disks.
+# find_snapshots [!] ACTION: runs an action of `find` on the snapshots in the data directory, or on
+# the server's other files. `etcd-snapshot-dir` can be anywhere in that directory.
+find_snapshots() {
+  [ -d "$lib/server" ] || return 0
+  negation=''
+  [ "$1" != ! ] || { negation=$1 && shift; }
+
+  find "$lib/server" -xdev ! -type d ${negation:+"$negation"} \( -path '*/server/db/snapshots/*' \
+    -o -name "$snapshot_name" -o -name "$snapshot_name.zip" \) "$@"
+}
+
+# Only the server's token decrypts the keys in a snapshot. The digest in the name of its copy keeps
+# a later cluster from replacing that copy.
+keep_token() {
+  external_etcd=$(setting datastore-endpoint '')
+  [ "$role" = server ] && [ -z "$external_etcd" ] && [ -s "$etc/token" ] || return 0
+
+  digest=$(sha256sum <"$etc/token")
+  copy=$archives/$name-$(printf %.8s "$digest").token
+
+  install -d -m 700 $archives
+  install -m 600 "$etc/token" "$copy"
+  sync "$copy" $archives
+}
+
+# The upstream uninstall scripts also delete snapshots and volumes, and cross into mounted disks.
 do_reset() {
+  keep_token
   if has_unit "$unit"; then
     systemctl disable --now "$unit"
   fi
@@ -192,9 +229,8 @@ do_reset() {
   fi
 
   aic-host erase "$lib/server/db/etcd"
-  for part in server agent; do
-    [ ! -d "$lib/$part" ] || find "$lib/$part" -xdev ! -type d -delete
-  done
+  find_snapshots ! -delete
+  [ ! -d "$lib/agent" ] || find "$lib/agent" -xdev ! -type d -delete
   rm -rf "$lib/server/tls" "$lib/agent/containerd"
 
   # Versions before 0.4.0 mounted the etcd disk on a directory that a restore must rename.
@@ -211,21 +247,28 @@ do_reset() {
 
 # Snapshots
 
-# Deletes the snapshots that `backup` has made, including those of a run that failed.
+# An `etcd-snapshot-dir` outside the data directory is the administrator's.
+do_erase_snapshots() {
+  find_snapshots -delete
+  # `find` does not enter the etcd disk.
+  aic-host erase "$lib/server/db/snapshots" $archives
+}
+
+# Deletes the snapshots that `save_snapshot` has made, including those of a run that failed.
 delete_own_snapshots() {
-  for file in "$snapshots"/aic-backup-*; do
+  for file in "$snapshots/$prefix"-*; do
     [ ! -e "$file" ] || "$name" etcd-snapshot delete "${file##*/}"
   done
 }
 
-# backup DIRECTORY: the snapshot contains the CAs and the encryption key, encrypted with the token.
-do_backup() {
-  directory=$1
+# save_snapshot DIRECTORY PREFIX: the token encrypts the CAs and the encryption key in the snapshot.
+save_snapshot() {
+  directory=$1 prefix=$2
   snapshots=$(setting etcd-snapshot-dir "$lib/server/db/snapshots")
   delete_own_snapshots
-  "$name" etcd-snapshot save --name aic-backup
+  "$name" etcd-snapshot save --name "$prefix"
 
-  set -- "$snapshots"/aic-backup-*
+  set -- "$snapshots/$prefix"-*
   if [ $# != 1 ] || [ ! -s "$1" ]; then
     fail "expected one new snapshot in $snapshots"
   fi
@@ -236,6 +279,33 @@ do_backup() {
 
   delete_own_snapshots
   tar -Pcf "$directory/keys.tar" "$etc/token"
+}
+
+# backup DIRECTORY
+do_backup() { save_snapshot "$1" aic-backup; }
+
+# snapshot CLUSTER: unlike the server's own snapshots, this archive has all that a restore needs.
+do_snapshot() {
+  check_joined || return 0
+  umask 077
+  install -d -m 700 $archives
+
+  # Older files than the time limit of aic-snapshot.service belong to a killed run.
+  find $archives/ -maxdepth 1 -name '.new.??????' -mmin +60 -exec rm -rf {} +
+  size=$(stat -c %s "$lib/server/db/etcd/member/snap/db")
+  aic-host snapshot-space "$lib/server/db" "$size"
+  aic-host snapshot-space $archives $((2 * size))
+
+  work=$(mktemp -d $archives/.new.XXXXXX)
+  trap 'rm -rf "$work"' EXIT
+  save_snapshot "$work" aic-snapshot
+  release=$(release_of "$name")
+  echo "$1 $release" >"$work/about"
+
+  set -- "$work"/snapshot*
+  aic-host store-snapshot "$work" about keys.tar "${1##*/}"
+  find_kubectl
+  aic-renewal report-snapshot
 }
 
 # restore DIRECTORY: `init` then starts etcd with this host as its only member.
@@ -257,6 +327,16 @@ do_restore() {
   "$name" server --cluster-reset "--cluster-reset-restore-path=$1"
 
   [ -d "$lib/server/db/etcd/member" ] || fail 'the restored etcd database is missing'
+}
+
+# restore-snapshot FILE ENDPOINT: restore.yml has compared the cluster's name and release.
+do_restore_snapshot() {
+  work=$(mktemp -d $state/backup.XXXXXX)
+  trap 'rm -rf "$work"' EXIT
+  tar -C "$work" -xf "$1"
+
+  [ -e $state/joining ] || aic-host no-cluster "$2" 'switch its control plane hosts off'
+  do_restore "$work"
 }
 
 # Certificates
@@ -322,10 +402,7 @@ report_agents() {
 do_certificates() {
   check_joined || return 0
   window=$((90 * 86400))
-  kubectl=$lib/bin/kubectl kubeconfig=$etc/$name.yaml
-  [ "$name" != k3s ] || kubectl='k3s kubectl'
-  [ "$role" = server ] || kubeconfig=$lib/agent/kubelet.kubeconfig
-  export AIC_KUBECTL="$kubectl --kubeconfig $kubeconfig"
+  find_kubectl
 
   # The alert needs this report most if the renewal fails.
   find_expiry
