@@ -60,10 +60,19 @@ pub(crate) fn releases_pods(design: &Design) -> bool {
 
 /// How long the pods of a job may be unready: at its start, and after it has run.
 pub(crate) fn ready_timeouts(release: &crate::plan::addons::Release) -> Option<[String; 2]> {
+    /// Kueue 0.19 also applies this without the block (`apis/config/v1beta2/defaults.go`).
+    const KUEUE_TIMEOUT: &str = "30m";
+
     let text = release.values.pointer(CONFIGURATION)?.as_str()?;
     let configuration: Value = serde_saphyr::from_str(text).ok()?;
-    let timeout = |key| Some(configuration["waitForPodsReady"][key].as_str()?.to_owned());
-    Some([timeout("timeout")?, timeout("recoveryTimeout")?])
+    if configuration["featureGates"]["DisableWaitForPodsReady"] == true {
+        return None;
+    }
+
+    let waiting = &configuration["waitForPodsReady"];
+    let start = waiting["timeout"].as_str().unwrap_or(KUEUE_TIMEOUT);
+    let recovery = waiting["recoveryTimeout"].as_str().unwrap_or(start);
+    Some([start.to_owned(), recovery.to_owned()])
 }
 
 fn values(c: &Context) -> Value {
