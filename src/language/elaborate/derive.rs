@@ -95,8 +95,13 @@ fn number_ports_of_planes(design: &mut Design) {
 /// If the design has only one queue, its quota defaults to all GPUs in its pools.
 fn derive_queue_gpus(design: &mut Design) {
     let Some(id) = find_unique(&design.queues, |_| true) else { return };
-    let pools = design.queues[id].pools.iter();
-    let all: Option<i64> = pools.map(|pool| unshared_gpu_count(design, &design.pools[*pool])).sum();
+    let mut pools = Vec::from_iter(design.queues[id].pools.iter().map(|pool| &design.pools[*pool]));
+    pools.retain(|pool| pool.gpu.is_some());
+    if pools.is_empty() {
+        return;
+    }
+
+    let all: Option<i64> = pools.iter().map(|pool| unshared_gpu_count(design, pool)).sum();
     let queue = &mut design.queues[id];
     if let (None, Some(all)) = (queue.gpus, all) {
         queue.gpus = Some(all);
