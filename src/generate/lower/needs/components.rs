@@ -13,7 +13,7 @@ use crate::language::design::{
 };
 use crate::plan::addons::operators::gpu_operator;
 use crate::plan::nodes::privileges::DevicePrivileges;
-use crate::plan::nodes::{Resources, resources, runtime};
+use crate::plan::nodes::{Resources, has_own_selector, resources, runtime};
 use crate::support::base::compact::set_of;
 use crate::support::base::escape::code;
 use crate::support::base::names::list_of;
@@ -55,6 +55,13 @@ fn of_layer(c: &Compilation) -> Vec<String> {
     let has_untainted_pool = c.nodes.taints.iter().any(Vec::is_empty);
     if !has_untainted_pool && !c.addons.releases.is_empty() {
         needs.push("A node without a taint, for the controllers of the charts".into());
+    }
+
+    // The bundle's objects find the nodes by these labels, and nothing in it sets them.
+    for pool in c.design.pools.iter().filter(|pool| has_own_selector(&c.design, pool)) {
+        let labels = pool.selector.iter().map(|(key, value)| code(&format!("{key}={value}")));
+        let labels = list_of(&Vec::from_iter(labels), "and");
+        needs.push(format!("Pool `{}`: its nodes, and no others, have {labels}", pool.name));
     }
 
     // Older charts have no mode for Kata, and an init container that a mirror would miss.

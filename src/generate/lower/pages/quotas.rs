@@ -8,7 +8,7 @@ use crate::generate::Compilation;
 use crate::generate::lower::settings::Settings;
 use crate::generate::view::queues::{self, Allowance, QueueView, Scope};
 use crate::k8s::manifests::tree::Tree as _;
-use crate::language::design::QueueId;
+use crate::language::design::{Queue, QueueId, Scheduler};
 use crate::plan::nodes::format_amount;
 use crate::support::base::escape::code;
 use crate::support::base::names::{grouped, some_of};
@@ -98,13 +98,21 @@ fn bypassed(c: &Compilation) -> Option<String> {
     let mut names = Vec::from_iter(c.nodes.admission.namespaces.keys());
     names.retain(|name| !c.design.may_limit_namespace(name));
 
-    (!names.is_empty()).then(|| {
-        format!(
-            "\n**The quota can be bypassed in {}.** The bundle leaves an existing namespace to its \
-            owner, so a pod that names no queue is not counted.\n",
-            some_of(&codes(names))
-        )
-    })
+    if names.is_empty() {
+        return None;
+    }
+
+    // Kueue gives the LocalQueue of this name to every job without a label.
+    let is_default = |queue: &Queue| queue.name == "default";
+    let has_default = c.design.cluster.scheduler == Scheduler::Kueue
+        && names.iter().all(|name| c.design.queues_in(name).any(is_default));
+    let uncounted =
+        if has_default { "of a kind that Kueue does not manage" } else { "that names no queue" };
+    Some(format!(
+        "\n**The quota can be bypassed in {}.** The bundle leaves an existing namespace to its \
+        owner, so a pod {uncounted} is not counted.\n",
+        some_of(&codes(names))
+    ))
 }
 
 /// The queues with the allowances that their final objects give them.

@@ -237,7 +237,7 @@ fn explain_deployment(
 fn explain_packing(deployment: Document, template: &Template, packed: Packed) -> Document {
     let larger = packed.reason.describe(template.input.design());
     let limit = match packed.limit < packed.room && !packed.prefers_own_host() {
-        true => "Keeps the replicas on two hosts, and turns off the scheduler's own spread.",
+        true => "Keeps the replicas on two hosts. Some wait if only one host has room.",
         false => "Turns off the scheduler's own spread. A host cannot hold more replicas.",
     };
     deployment
