@@ -73,7 +73,7 @@ def test(design):
     expected = flows.read(Path("expected.txt"))
 
     try:
-        lab = Lab({flow.port for flow in expected})
+        lab = Lab(expected)
         lab.install()
 
         results = check_flows(lab, expected)

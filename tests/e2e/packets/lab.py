@@ -33,17 +33,18 @@ CONTAINER = {
 
 
 class Lab:
-    def __init__(self, ports):
+    def __init__(self, flows):
         roots.protect_machine()
         office.start()
 
         self.hosts = [Host(planned) for planned in bundle.planned_nodes()]
         (self.server,) = (host for host in self.hosts if host.is_server)
-        self.kubelet = Kubelet(self.hosts, ports)
+        self.kubelet = Kubelet(self.hosts, {flow.port for flow in flows})
 
         self.machines = office.CLIENTS | {host.name: host.address for host in self.hosts}
         for machine in self.machines:
-            servers.listen(machine, [DESKTOP_PORT])
+            called = {flow.port for flow in flows if flow.destination == machine and machine in office.CLIENTS}
+            servers.listen(machine, {DESKTOP_PORT, *called})
 
         k3s.start_server(self.server)
         for host in self.hosts:
