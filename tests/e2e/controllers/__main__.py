@@ -28,7 +28,7 @@ import service_accounts
 import students
 import user_rights
 from dra import suite as dra_suite
-from jobs import suite
+from jobs import namespace_list, suite
 from recovery import suite as recovery_suite
 
 from kit.bundle import build, diagnostics, examples, without_extras
@@ -213,6 +213,7 @@ main(
         **queue_guarantees.TESTS,
         "guarantees-members-restrictions": member_restrictions,
         **suite.TESTS,
+        **namespace_list.TESTS,
         **dra_suite.TESTS,
         **recovery_suite.TESTS,
     }
