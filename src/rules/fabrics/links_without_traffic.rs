@@ -8,6 +8,7 @@ use crate::plan::topology::analysis::{Group, groups};
 use crate::plan::topology::bonds::has_bonds;
 use crate::plan::topology::forwarding::idle_host_links;
 use crate::plan::topology::nics::configures_hosts;
+use crate::plan::topology::{Tier, ports};
 use crate::rules::addresses::{routed_help, spans_leaves};
 use crate::rules::checks::named_checks;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
@@ -124,8 +125,27 @@ fn blocked_links(cx: &Context, id: FabricId, fabric: &Fabric) -> Option<Diagnost
             on each rail",
         ),
         false if can_overlay(fabric) => diagnostic.suggest(overlay_edit(fabric)),
-        false => diagnostic.suggest(single_spine(fabric)).or(USE_EVPN_SWITCHES),
+        false if fits_one_spine(cx, id, fabric) => {
+            diagnostic.suggest(single_spine(fabric)).or(USE_EVPN_SWITCHES)
+        }
+        false => diagnostic
+            .help(USE_EVPN_SWITCHES)
+            .or("raise `oversubscription` until the uplinks fit a single spine"),
     })
+}
+
+/// Otherwise, `spines = 1` is an error whose help leads back to the loop.
+fn fits_one_spine(cx: &Context, id: FabricId, fabric: &Fabric) -> bool {
+    let Some(spine) = &fabric.spine else { return false };
+    let mut capacity = 0;
+    for cages in &spine.cages {
+        capacity += cages.count * cages.links * i64::from(cages.rate.map_or(0, ports::mbps));
+    }
+
+    let is_spine = |id| cx.topology.switches[id].tier == Tier::Spine;
+    let links = cx.topology.links_of(&cx.topology.fabrics[id]).iter();
+    let uplinks = links.filter(|link| link.b.switch().is_some_and(is_spine));
+    uplinks.map(|link| i64::from(link.rate)).sum::<i64>() <= capacity
 }
 
 fn needs_bridge(cx: &Context, id: FabricId, fabric: &Fabric) -> bool {
