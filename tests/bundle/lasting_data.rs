@@ -153,8 +153,8 @@ fn a_renamed_writer_starts_after_the_old_one_is_gone() {
 
     let script = commands(&compared(&old, &new));
     let position = |text| script.find(text).unwrap_or_else(|| panic!("{text}: {script}"));
-    assert!(position("deployment.apps/shop/db") < position("--for=delete"));
-    assert!(position("--for=delete") < position("kubernetes/workloads/postgres"));
+    assert!(position("delete deployment/shop/db") < position("--for=delete"));
+    assert!(position("--for=delete") < position("apply kubernetes/workloads/postgres"));
     assert!(!script.contains("The old pods keep running"));
 }
 
@@ -198,7 +198,7 @@ fn longhorns_tolerations_depend_on_neither_the_hosts_nor_health() {
     let amd = "host amd : server_2u { gpu = mi210, gpus = 1 }\npool amd { hosts = amd }\npool gpus";
 
     for edit in [
-        ("control_plane { hosts = head }", "control_plane { hosts = node }"),
+        ("control_plane { hosts = head }", "control_plane { hosts = node[0] }"),
         ("dns =", "extras = [], dns ="),
         ("pool gpus", amd),
     ] {
@@ -292,8 +292,9 @@ fn names_of_seed(designs: &[StringMap]) -> Vec<String> {
         }
 
         let path = dir.path().join("build/kubernetes/workloads/seed/job.yaml");
-        let job: Value = serde_saphyr::from_str(&std::fs::read_to_string(path).unwrap()).unwrap();
-        names.push(job["metadata"]["name"].as_str().unwrap().to_owned());
+        let text = std::fs::read_to_string(path).unwrap();
+        let objects: Vec<Value> = serde_saphyr::from_multiple(&text).unwrap();
+        names.push(objects[0]["metadata"]["name"].as_str().unwrap().to_owned());
     }
     names
 }
@@ -313,6 +314,26 @@ fn adding_or_removing_after_keeps_the_name_of_a_job() {
     assert_eq!(names[..4], ["seed"; 4]);
     assert!(names[4].starts_with("seed-"), "an edit must run the awaited job again");
     assert_eq!(names[5], names[4]);
+}
+
+#[test]
+fn a_rollout_keeps_a_locked_job_that_gains_a_waiter() {
+    let project = tempfile::tempdir().unwrap();
+    let run = |arguments: &[&str]| {
+        let (status, out, errors) = aic(project.path(), arguments);
+        assert_eq!(status, 0, "{errors}");
+        out
+    };
+
+    write_files(project.path(), &with_seed("", "a"));
+    run(&["lock"]);
+    let lock = std::fs::read_to_string(project.path().join("cluster.lock")).unwrap();
+    assert!(lock.contains("job:seed name=plain\n"), "{lock}");
+
+    run(&["build", "-o", "deployed"]);
+    write_files(project.path(), &with_seed("seed", "a"));
+    let steps = run(&["rollout", "deployed"]);
+    assert!(!steps.contains("delete job"), "{steps}");
 }
 
 #[test]

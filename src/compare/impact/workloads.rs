@@ -114,6 +114,12 @@ pub const FACTS: &[Fact] = &[
         "https://kubernetes.io/docs/concepts/workloads/pods/#pod-update-and-replacement",
     ),
     Fact::derived(
+        &["Job"],
+        "metadata.labels.aic_local/run-of",
+        Impact::None,
+        "only the scripts that wait for the job read this label",
+    ),
+    Fact::derived(
         JOBS,
         "metadata",
         JobRestart,
