@@ -161,7 +161,8 @@ effects! {
         "Sets the proxy for the container runtime, login shells and apt",
         .asked_by("proxy");
     DRIVER_HOLD = [Packages, Security],
-        "Excludes NVIDIA's packages and the kernel from unattended upgrades",
+        "Excludes NVIDIA's packages from unattended upgrades, and the kernel unless it is kept or \
+        DKMS builds the driver",
         .weakens_security()
         .asked_by("host_gpu_driver");
     NVIDIA_HANDLER = [Services],
@@ -217,7 +218,7 @@ effects! {
         .hard_to_undo()
         .asked_by("reset.yml");
     ERASE = [Disks],
-        "Deletes the data of volumes",
+        "Deletes the data of volumes and the etcd snapshots",
         .hard_to_undo()
         .asked_by("aic_erase_data");
     OPERATING_SYSTEM = [Disks, Packages, Kernel, Network, Services, Reboot],

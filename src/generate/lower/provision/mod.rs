@@ -512,9 +512,6 @@ impl<'a> Builder<'a> {
         );
     }
 
-    /// `backup` schedules the snapshots.
-    pub fn snapshots(&mut self) {}
-
     /// Schedules the snapshots and the backups of etcd. `command` runs a command of the
     /// distribution's script.
     pub fn backup(&mut self, command: impl Fn(&str) -> String) {

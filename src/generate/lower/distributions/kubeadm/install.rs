@@ -38,12 +38,6 @@ pub(super) fn plan(c: &Compilation, artifacts: &mut Artifacts) -> InstallPlan {
 
     reconfigure(&mut builder);
     builder.certificates("aic-kubeadm certificates 90", SERVERS);
-    let runs_etcd = |plane: &crate::language::design::ControlPlane| {
-        !plane.hosts.is_empty() && !plane.has_etcd_elsewhere()
-    };
-    if c.design.control_plane.as_ref().is_some_and(runs_etcd) {
-        builder.snapshots();
-    }
     builder.backup(|command| format!("aic-kubeadm {command}"));
     join(&mut builder);
     upgrade(&mut builder, &release);

@@ -58,8 +58,8 @@ pub(super) fn hosts_page(c: &Compilation, plan: &InstallPlan) -> [String; 2] {
         node. These steps apply only to joined hosts:\n\n";
     out.extend(steps(true).map(|step| format!("- {}\n", instruction(step))));
 
-    out += "\n## Reset a host\n\nReboot the host afterward. To keep the data of volumes, skip the \
-        steps that delete it.\n\n";
+    out += "\n## Reset a host\n\nReboot the host afterward. To keep the data of volumes and the \
+        etcd snapshots, skip the steps that delete them.\n\n";
     let reset = plan.steps.iter().filter(|s| matches!(s.phase, Phase::Reset | Phase::Erase));
     out += &numbered(reset.map(instruction).collect());
     [introduction.trim_end().to_owned() + "\n", out + &hardware::rails(c)]
