@@ -20,6 +20,21 @@ pub(crate) fn find<'a, T: Tree>(tree: &'a T, namespace: Option<&'a str>) -> Vec<
     found
 }
 
+/// The name of a Secret below `tree`, even of one that a pod only uses to pull its images.
+pub(crate) fn any_secret<T: Tree>(tree: &T) -> Option<&T> {
+    let required = find(tree, None).into_iter().find(|target| target.kind == "Secret");
+    required.map(|target| target.name).or_else(|| listed_secret(tree))
+}
+
+fn listed_secret<T: Tree>(tree: &T) -> Option<&T> {
+    for path in ["imagePullSecrets.*.name", "projected.sources.*.secret.name"] {
+        if let Some(name) = tree.find(path).pop() {
+            return Some(name);
+        }
+    }
+    tree.fields().map(|(_, value)| value).chain(tree.items()).find_map(listed_secret)
+}
+
 fn collect<'a, T: Tree>(tree: &'a T, home: Option<&'a str>, found: &mut Vec<Target<'a, T>>) {
     for (key, value) in tree.fields() {
         found.extend(by_name(key, value, home));

@@ -1,3 +1,5 @@
+use serde_json::Value;
+
 use crate::k8s::manifests::{Manifest, Object, kinds, references};
 use crate::language::design::{Addition, Design, Queue, Suggest as _, Workload};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
@@ -73,8 +75,7 @@ fn private_part(object: &Object) -> Option<Private> {
         return Some(Private { subject, at: object.root.span_at("metadata.name") });
     }
 
-    let targets = references::find(&*object.root, Some(&object.home));
-    let secret = targets.into_iter().find(|target| target.kind == "Secret")?.name;
+    let secret = references::any_secret(&*object.root)?;
     Some(Private { subject: format!("the Secret `{}`", secret.as_str()), at: secret.span })
 }
 
@@ -127,10 +128,12 @@ fn first_private(design: &Design, workload: &Workload) -> Option<Private> {
 fn in_pod_blocks(workload: &Workload) -> Option<Private> {
     let parts = workload.parts();
     for block in parts.iter().flat_map(|part| part.pod_blocks()) {
-        let mut targets = references::find(block.value, None).into_iter();
-        if let Some(target) = targets.find(|it| matches!(it.kind, "Secret" | "ServiceAccount")) {
-            let subject = format!("the {} `{}`", target.kind, target.name.as_str()?);
-            return Some(Private { subject, at: block.span("") });
+        let private = |subject| Some(Private { subject, at: block.span("") });
+        if let Some(name) = references::any_secret(block.value).and_then(Value::as_str) {
+            return private(format!("the Secret `{name}`"));
+        }
+        if let Some(name) = block.value["serviceAccountName"].as_str() {
+            return private(format!("the ServiceAccount `{name}`"));
         }
     }
     None
