@@ -283,6 +283,10 @@ fn without_extras_everything_is_stated_or_needed() {
 fn listing_the_default_extras_changes_no_object() {
     for design in some(designs(), 8).into_iter().step_by(2) {
         let defaults = match design.contains("existing = [kubernetes") {
+            // A queue isolates an existing namespace only on request.
+            true if design.contains("namespaces]") && design.contains("queue team") => {
+                "extras = [hardening, limits, tuning]".to_owned()
+            }
             true => "extras = [network_policies, hardening, limits, tuning]".to_owned(),
             false => ALL.replace("monitoring, ", ""),
         };

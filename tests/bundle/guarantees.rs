@@ -94,13 +94,14 @@ fn a_manifest_is_reported_only_if_it_opens_the_port() {
 }
 
 #[test]
-fn a_quota_covers_an_existing_namespace() {
+fn a_quota_covers_an_existing_namespace_whose_members_get_a_role() {
+    let cluster = EXISTING.replace("extras = []", "extras = [users]");
     let queue = "queue team { gpus = 1 }";
-    let kueue = site(EXISTING, queue);
+    let kueue = site(&cluster, queue);
     assert_has(&text(&kueue, "kubernetes/scheduling/queues"), &["name: default"], &[]);
     assert_has(&text(&kueue, "install/kueue/"), &["manageJobsWithoutQueueName: false"], &[]);
 
-    let volcano = site(&format!("{EXISTING}, scheduler = volcano"), queue);
+    let volcano = site(&format!("{cluster}, scheduler = volcano"), queue);
     assert_has(&text(&volcano, "kubernetes/policy/"), &["requests.nvidia.com/gpu"], &[]);
 }
 
@@ -197,7 +198,10 @@ fn overrides_are_small() {
 
 #[test]
 fn the_readme_says_what_a_quota_refuses_in_an_existing_namespace() {
-    for (cluster, is_said) in [(EXISTING, true), ("existing = [kubernetes]", false)] {
+    let with_roles = EXISTING.replace("extras = []", "extras = [users]");
+    for (cluster, is_said) in
+        [(&*with_roles, true), (EXISTING, false), ("existing = [kubernetes]", false)]
+    {
         let bundle = build_bundle(&checked_fully(&site(cluster, "queue team { gpus = 2 }")));
         let page = bundle.get("users/README.md").unwrap_or(&bundle["install/README.md"]);
         assert_eq!(page.contains("without a queue are refused"), is_said);

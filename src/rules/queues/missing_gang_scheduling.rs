@@ -4,7 +4,7 @@ use crate::language::design::{
     Component, Design, HostId, Level, Pool, Scheduler, Suggest as _, TrainingForm, Workload,
 };
 use crate::plan::nodes::resources::is_gpu;
-use crate::plan::nodes::{PodShape, Resources, levels};
+use crate::plan::nodes::{PodShape, Resources, levels, resources};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, workloads};
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -29,9 +29,20 @@ fn check(cx: &Context, report: &mut Report) {
             let (nodes, name) =
                 (part.nodes, if part.is_served() { &part.name } else { &workload.name });
             let message = format!("the {nodes} pods of workload `{name}` are not gang-scheduled");
-            report.push(with_cause(RULE.diagnostic(message), cx.design, workload).why(why));
+            let gpus = gpus_of(&cx.nodes.pods[id]);
+            report.push(with_cause(RULE.diagnostic(message), cx.design, workload, gpus).why(why));
         }
     }
+}
+
+/// The quota that all pods of a workload need.
+fn gpus_of(shapes: &[PodShape]) -> i128 {
+    let mut total = 0;
+    for shape in shapes {
+        let gpus = shape.requests.iter().filter(|(name, _)| resources::is_gpu(name));
+        total += gpus.map(|(_, amount)| amount * shape.count as i128).sum::<i128>();
+    }
+    total
 }
 
 /// Kueue and KAI find the gang of a job themselves. Volcano knows only that of its own kind.
@@ -97,7 +108,12 @@ fn displaced(needs: &Resources, other: &Resources) -> i64 {
     most as i64
 }
 
-fn with_cause(diagnostic: Diagnostic, design: &Design, workload: &Workload) -> Diagnostic {
+fn with_cause(
+    diagnostic: Diagnostic,
+    design: &Design,
+    workload: &Workload,
+    gpus: i128,
+) -> Diagnostic {
     if workload.queue.is_none() {
         let (at, label) = match workload.at.set("pool") {
             Some(at) if design.queues.len() == 1 => {
@@ -105,7 +121,7 @@ fn with_cause(diagnostic: Diagnostic, design: &Design, workload: &Workload) -> D
             }
             _ => (workload.at.head, "has no queue"),
         };
-        let diagnostic = with_queues(diagnostic.at(at, label), design, workload);
+        let diagnostic = with_queues(diagnostic.at(at, label), design, workload, gpus);
         let has_own_queues = design.cluster.supplier(Component::Namespaces).is_bundle();
         if design.cluster.scheduler != Scheduler::Kube || !has_own_queues {
             return diagnostic;
@@ -131,7 +147,12 @@ fn with_scheduler(mut diagnostic: Diagnostic, design: &Design) -> Diagnostic {
 }
 
 /// Offers the queues that have quota in the workload's pool.
-fn with_queues(diagnostic: Diagnostic, design: &Design, workload: &Workload) -> Diagnostic {
+fn with_queues(
+    diagnostic: Diagnostic,
+    design: &Design,
+    workload: &Workload,
+    gpus: i128,
+) -> Diagnostic {
     let pool = design.pool_of(workload);
     let private = super::private_in_queue::exposed_by_joining(design, workload);
 
@@ -151,18 +172,17 @@ fn with_queues(diagnostic: Diagnostic, design: &Design, workload: &Workload) -> 
     if diagnostic.help.is_some() {
         return diagnostic;
     }
-    diagnostic = diagnostic.help(new_queue(design, workload));
+    diagnostic = diagnostic.help(new_queue(design, workload, gpus));
     match private {
         Some(subject) => diagnostic.note(format!("the members of its queue can use {subject}")),
         None => diagnostic,
     }
 }
 
-fn new_queue(design: &Design, workload: &Workload) -> String {
+fn new_queue(design: &Design, workload: &Workload, gpus: i128) -> String {
     // A queue for all pools would also change how their servers are placed.
     let pool = design.pool_of(workload).map(|id| format!("pool = {}", design.pools[id].at.path()));
     // Only the sole queue of a design has a default quota.
-    let gpus = workload.gpus.saturating_mul(workload.nodes);
     let quota = (!design.queues.is_empty()).then(|| format!("gpus = {gpus}"));
 
     let fields = Vec::from_iter(pool.into_iter().chain(quota)).join(", ");
