@@ -1313,6 +1313,7 @@ do_leave() {
 
 delete_node() {
   delete_named leases "aic-certificates-$1" kube-system
+  delete_named leases "aic-snapshot-$1" kube-system
   delete_named nodes "$1"
 
   node=$(field "$1" '{.metadata.name}')

@@ -81,14 +81,56 @@ read_nodes() {
 
 # The name is a label selector. The value has the words RESOURCE=AMOUNT and node/NAME.
 check_nodes() {
-  export value
   read_nodes "$name" '{.status.allocatable}'
   if [ -z "$is_readable" ]; then
     unchecked "The labels and devices of the nodes, because you may not list nodes."
     return
   fi
 
-  if table '
+  keep_fitting_nodes
+  if [ -s "$work/nodes" ]; then
+    check_topology_labels
+  elif has_autoscaler; then
+    note "No node fits these pods yet, but the cluster has an autoscaler. $advice"
+  else
+    unmet nodes "nodes/$name" "No node has the labels and devices that these pods need."
+  fi
+}
+
+# A term without a value is a topology label. The scheduler skips each node without that label, so
+# the replicas of a spread would all run on the other nodes.
+check_topology_labels() {
+  terms=$(echo "$name" | awk -F , '{
+    for (i = 1; i <= NF; i++) {
+      if ($i ~ /[(]/) in_list = 1
+      if (in_list || $i ~ /=/) pool = pool "," $i; else labels = labels " " $i
+      if ($i ~ /[)]/) in_list = 0
+    }
+    print pool ";" labels
+  }')
+  pool_terms=${terms%;*}
+  # Pods that select no pool still avoid the control plane.
+  case $pool_terms:$value in
+    :*node/*) ;;
+    :*) pool_terms=',!node-role.kubernetes.io/control-plane' ;;
+  esac
+
+  for label in ${terms#*;}; do
+    [ "$label" != - ] || continue
+    read_nodes "!$label$pool_terms" '{.status.allocatable}'
+    keep_fitting_nodes
+    [ -s "$work/nodes" ] || continue
+
+    unlabeled=$(table 'NR <= 5 { printf " %s", $1 } NR == 6 { printf " and others" }' "$work/nodes")
+    advice='Set that label on every node of the pool.'
+    unmet nodes "nodes/$name" "These nodes lack the label $label:$unlabeled."
+  done
+}
+
+# Keeps the rows of the table `nodes` that have the devices in $value.
+keep_fitting_nodes() {
+  export value
+  rewrite nodes '
     function number(quantity,    amount, power) {
       amount = quantity + 0
       if (!match(quantity, /[kKMGT]/)) return amount
@@ -103,17 +145,8 @@ check_nodes() {
       fits = 1
       for (i = split(ENVIRON["value"], words, " "); i > 0; i--)
         if (split(words[i], pair, "=") == 2 && has[pair[1]] + 0 < pair[2] + 0) fits = 0
-      found += fits
-    }
-    END { exit !found }' "$work/nodes"; then
-    return
-  fi
-
-  if has_autoscaler; then
-    note "No node fits these pods yet, but the cluster has an autoscaler. $advice"
-  else
-    unmet nodes "nodes/$name" "No node has the labels and devices that these pods need."
-  fi
+      if (fits) print
+    }'
 }
 
 has_autoscaler() {

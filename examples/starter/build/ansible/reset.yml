@@ -1,5 +1,5 @@
 ---
-# Removes Kubernetes from the hosts. The network, the programs and the data of volumes stay.
+# Removes Kubernetes from the hosts. The network, the programs, the volumes and the snapshots stay.
 - name: Reset the hosts
   hosts: nodes
   gather_facts: false
@@ -7,7 +7,9 @@
   environment: "{{ aic_variables }}"
   vars_prompt:
     - name: aic_confirm
-      prompt: This deletes the cluster and all of its objects. To continue, enter the name of the cluster
+      prompt: >-
+        This deletes the cluster and all of its objects. With aic_erase_data, it also deletes the
+        etcd snapshots and the data of volumes. To continue, enter the name of the cluster
       private: false
       default: ""
   tasks:
@@ -45,6 +47,15 @@
           vars:
             aic_list: "{{ aic_host.steps.reset + (aic_host.steps.erase if aic_erase_data | bool else []) }}"
 
+        - name: Find the remaining etcd snapshots
+          ansible.builtin.shell: |
+            for file in /var/backups/aic-etcd/* /var/backups/aic-before-*.db \
+              /var/lib/rancher/*/server/db/snapshots/*; do
+              [ ! -e "$file" ] || echo "${file%/*}"
+            done
+          changed_when: false
+          register: aic_kept_snapshots
+
         - name: Look for other services
           aic_other_services:
           register: aic_running
@@ -81,3 +92,11 @@
           {{ 'Nothing was changed, because this machine is named ' ~ aic_contact.stdout if aic_contact.stdout != inventory_hostname
           else 'Run site.yml to install a new cluster. The data of volumes was ' ~ ('deleted' if aic_erase_data | bool else 'kept') }}.
       when: not ansible_check_mode
+
+    - name: Report the remaining etcd snapshots
+      ansible.builtin.debug:
+        msg: >-
+          The etcd snapshots remain in {{ aic_kept_snapshots.stdout_lines | unique | join(', ') }}.
+          They contain the cluster's keys, and a new cluster's snapshots replace the scheduled ones.
+          To delete them, run reset.yml with -e aic_erase_data=true.
+      when: aic_kept_snapshots.stdout | default('') | length > 0

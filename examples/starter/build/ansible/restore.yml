@@ -14,7 +14,7 @@
           ansible.builtin.fail:
             msg: >-
               Nothing was changed, because the design has no `backup` block in `etcd`.
-              To restore a snapshot of kubeadm, add -e aic_snapshot=FILE.
+              To restore a file from /var/backups/aic-etcd, add -e aic_snapshot=FILE.
           when: not aic_has_backup | bool
 
         - name: Create a directory for the encrypted backup
@@ -65,9 +65,14 @@
         - name: Check that the snapshot fits the design
           ansible.builtin.fail:
             msg: >-
-              Nothing was changed, because the snapshot is from the kubeadm cluster {{ aic_about.stdout }},
-              but the design has {{ aic_plan.cluster }} {{ aic_plan.release }}. The name and the minor version must match.
-          when: "'+' in aic_plan.release or aic_about.stdout | splitext | first != (aic_plan.cluster ~ ' ' ~ aic_plan.release) | splitext | first"
+              Nothing was changed, because the snapshot is from the cluster {{ aic_about.stdout }},
+              but the design has {{ aic_plan.cluster }} {{ aic_plan.release }}.
+              The name, the distribution and the minor version must match.
+          vars:
+            aic_both: ["{{ aic_about.stdout }}", "{{ aic_plan.cluster }} {{ aic_plan.release }}"]
+          when: >-
+            aic_both | map('splitext') | map('first') | unique | length > 1 or
+            aic_both | map('regex_findall', '[+](k3s|rke2)') | map('join') | unique | length > 1
 
         - name: Use the snapshot as the backup
           ansible.builtin.set_fact:

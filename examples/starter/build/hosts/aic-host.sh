@@ -6,6 +6,8 @@
 # shellcheck disable=SC2317 # The last line calls the functions by name.
 set -eu
 state=/var/lib/aic
+snapshots=/var/backups/aic-etcd
+kept_snapshots=5
 
 fail() {
   echo "aic-host: $*" >&2
@@ -110,6 +112,47 @@ do_packages() {
   case $remaining in
     *"Inst "*) fail "some packages are still missing: $remaining" ;;
   esac
+}
+
+# The file 91aic-nvidia holds the kernel. This later file replaces that entry of the list.
+kernel_release=/etc/apt/apt.conf.d/92aic-dkms
+
+# Whether DKMS builds the NVIDIA driver for each new kernel. The driver's name differs between
+# packages, but always has the module uvm. Source: dkms(8) and dkms_autoinstaller.
+dkms_builds_driver() {
+  running=$(uname -r) || exit
+  set -- /var/lib/dkms/*/kernel-"$running"-*/module/nvidia*uvm.ko*
+  [ -e "$1" ] && [ ! -e /etc/dkms/no-autoinstall ] || return 1
+
+  # Only a package without a version in its name brings the headers of a new kernel.
+  packages=$(dpkg-query --show --showformat '${db:Status-Status} ${Package}\n') || exit
+  case "
+$packages" in
+    *"
+installed linux-headers-"[a-z]*) ;;
+    *) return 1 ;;
+  esac
+}
+
+check_kernel_updates() {
+  if dkms_builds_driver; then
+    [ -s $kernel_release ]
+  else
+    [ ! -e $kernel_release ]
+  fi
+}
+
+do_kernel_updates() {
+  if ! dkms_builds_driver; then
+    rm -f $kernel_release
+    return
+  fi
+
+  # An empty pattern would match every package.
+  cat >$kernel_release <<'END'
+# DKMS builds the NVIDIA driver for each new kernel, so the kernel is not held.
+Unattended-Upgrade::Package-Blacklist::aic-kernel "aic-no-package";
+END
 }
 
 # Kernel, network and services
@@ -339,6 +382,46 @@ do_etcd_disk() {
   is_active "$1" || fail "$directory is not mounted"
 }
 
+# Snapshots of etcd
+
+# snapshot-space DIRECTORY BYTES: by default, the kubelet evicts pods if less than 15% is free.
+do_snapshot_space() {
+  blocks=$(stat -f -c '%a %b %S' "$1")
+  read -r free total block_size <<END
+$blocks
+END
+  [ $((free - $2 / block_size)) -gt $((total * 15 / 100)) ] ||
+    fail "no snapshot was saved, because it needs $2 bytes in $1," \
+      'and 15% of that file system must stay free'
+}
+
+# delete_oldest FILE...: keeps one place for the new snapshot.
+delete_oldest() {
+  while [ $# -ge $kept_snapshots ]; do
+    rm "$1"
+    shift
+  done
+}
+
+# store-snapshot DIRECTORY NAME...: archives files of a directory that is in $snapshots.
+do_store_snapshot() {
+  work=$1
+  shift
+  umask 077
+  tar -C "$work" -cf "$work/archive" "$@"
+  sync "$work/archive"
+  tar -C "$work" --compare -f "$work/archive"
+
+  # The list precedes the new file, which a wrong clock could make the oldest.
+  set -- $snapshots/*Z.tar
+  now=$(date -u +%Y%m%dT%H%M%SZ)
+  [ ! -e "$snapshots/$now.tar" ] || fail "$snapshots/$now.tar already exists; check the clock"
+  mv "$work/archive" "$snapshots/$now.tar"
+  sync $snapshots
+  delete_oldest "$@"
+  echo "Saved $snapshots/$now.tar"
+}
+
 # Firewall
 
 # Sets $tool to the active firewall, if there is one.
@@ -373,6 +456,13 @@ check_firewall() {
   is_recorded firewall "$rules"
 }
 
+find_vrrp_group() {
+  case $source in
+    *:*) group=ff02::12 ;;
+    *) group=224.0.0.18 ;;
+  esac
+}
+
 allow_in_ufw() {
   case $source:$ufw_status in
     any:* | *'allow (outgoing)'*) ;;
@@ -386,10 +476,7 @@ allow_in_ufw() {
       ufw route allow to "$source"
       ;;
     vrrp)
-      case $source in
-        *:*) group=ff02::12 ;;
-        *) group=224.0.0.18 ;;
-      esac
+      find_vrrp_group
       ufw allow from "$source" to $group
       ufw allow out to $group
       ;;
@@ -400,13 +487,17 @@ allow_in_ufw() {
   esac
 }
 
-allow_in_firewalld() {
+# Sets $from to the source of a rich rule.
+find_rich_source() {
   case $source in
     any) from='' ;;
     *:*) from="family=ipv6 source address=$source" ;;
     *) from="family=ipv4 source address=$source" ;;
   esac
+}
 
+allow_in_firewalld() {
+  find_rich_source
   case $protocol in
     '') set -- --zone=trusted --change-source="$source" ;;
     vrrp) set -- --add-rich-rule="rule $from protocol value=vrrp accept" ;;
@@ -437,42 +528,66 @@ distrust_in_firewalld() {
 }
 
 close_in_ufw() {
+  if [ "$protocol" = vrrp ]; then
+    find_vrrp_group
+    ufw delete allow from "$source" to $group
+    return
+  fi
+
   ports=$(echo "$ports" | tr - :)
   ufw delete allow proto "$protocol" from "$source" to any port "$ports"
 }
 
+# is_requested PORT: whether a requested rule lists this port for the same source and protocol.
+is_requested() {
+  for other in $requested; do
+    case ,${other#"$source+$protocol+"}, in
+      ",$other,") ;;
+      *",$1,"*) return 0 ;;
+    esac
+  done
+  return 1
+}
+
+# firewalld has one rich rule per port, which an old and a new rule can share.
 close_in_firewalld() {
-  case $source in
-    *:*) from="family=ipv6 source address=$source" ;;
-    *) from="family=ipv4 source address=$source" ;;
-  esac
+  find_rich_source
+  [ "$protocol" != vrrp ] || set -- --remove-rich-rule="rule $from protocol value=vrrp accept"
 
   ports=$(echo "$ports" | tr , ' ')
   for port in $ports; do
-    set -- "$@" --remove-rich-rule="rule $from port port=$port protocol=$protocol accept"
+    is_requested "$port" ||
+      set -- "$@" --remove-rich-rule="rule $from port port=$port protocol=$protocol accept"
   done
+  [ $# != 0 ] || return 0
+
   firewall-cmd "$@"
   firewall-cmd --permanent "$@"
 }
 
-# distrust_others RULE...: removes what the previous run opened to a network that is no longer trusted.
-distrust_others() {
+# close_others RULE...: removes the other rules of the previous run. SSH stays open, because the
+# administrator can be connected through one of these rules.
+close_others() {
   [ -e $state/firewall ] || return 0
   read -r previous <$state/firewall
+  requested=$*
 
   for rule in $previous; do
+    case " $requested " in
+      *" $rule "*) continue ;;
+    esac
+
     IFS=+ read -r source protocol ports <<END
 $rule
 END
-    case "$protocol: $* " in
-      *" $source "* | [!:]*" $source+"* | vrrp:*) ;;
-      :*)
-        # The administrator can be connected from that network.
+    case $protocol:$ports in
+      tcp:22) ;;
+      :)
         protocol=tcp ports=22
         "allow_in_$tool"
         "distrust_in_$tool" "$source"
         ;;
-      *) [ "$source" = any ] || "close_in_$tool" ;;
+      *) "close_in_$tool" ;;
     esac
   done
 }
@@ -489,7 +604,7 @@ $rule
 END
     "allow_in_$tool"
   done
-  distrust_others "$@"
+  close_others "$@"
 
   rules=$(firewall_state "$@")
   record firewall "$rules"

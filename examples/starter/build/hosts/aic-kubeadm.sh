@@ -10,7 +10,6 @@ state=/var/lib/aic
 etc=/etc/kubernetes
 patches=$etc/aic/patches
 snapshots=/var/backups/aic-etcd
-kept_snapshots=5
 export KUBECONFIG=$etc/admin.conf
 
 fail() {
@@ -459,13 +458,12 @@ do_credentials() {
   aic-host pack "$@"
 }
 
-# The member has left etcd, or the whole control plane is reset.
+# The member has left etcd, or the whole control plane is reset. The snapshots stay.
 do_reset() {
   if has kubeadm; then
     kubeadm reset --force --skip-phases=remove-etcd-member --cri-socket unix:///run/containerd/containerd.sock
   fi
-  # The snapshots contain the keys of the cluster.
-  aic-host erase /var/lib/etcd $snapshots
+  aic-host erase /var/lib/etcd
   rm -f $etc/aic/encryption.yaml $etc/aic/encryption.template $etc/aic/discovery.conf
   aic-host forget
 
@@ -530,29 +528,11 @@ save_snapshot() {
   mv "$snapshot" "$1"
 }
 
-# require_space DIRECTORY BYTES: by default, the kubelet evicts pods if less than 15% is free.
-require_space() {
-  blocks=$(stat -f -c '%a %b %S' "$1")
-  read -r free total block_size <<END
-$blocks
-END
-  [ $((free - $2 / block_size)) -gt $((total * 15 / 100)) ] ||
-    fail "no snapshot was saved, because it needs $2 bytes in $1, and 15% of that file system must stay free"
-}
-
 # etcd appends the SHA-256 digest of its database to a snapshot.
 verify_snapshot() {
   computed=$(head -c -32 "$1" | sha256sum)
   stored=$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')
   [ "${computed%% *}" = "$stored" ] || fail 'the etcd snapshot does not match its checksum'
-}
-
-# delete_oldest FILE...: keeps one place for the new snapshot.
-delete_oldest() {
-  while [ $# -ge $kept_snapshots ]; do
-    rm "$1"
-    shift
-  done
 }
 
 # The archive has the contents of a backup of aic-backup, without encryption.
@@ -564,8 +544,8 @@ save_scheduled_snapshot() {
   # Temporary files that are older than the time limit of aic-snapshot.service belong to a killed run.
   find $snapshots/ /var/lib/etcd/ -maxdepth 1 \( -name '.new.??????' -o -name 'aic-??????.db*' \) -mmin +60 -exec rm -rf {} +
   size=$(stat -c %s /var/lib/etcd/member/snap/db)
-  require_space /var/lib/etcd "$size"
-  require_space $snapshots $((2 * size))
+  aic-host snapshot-space /var/lib/etcd "$size"
+  aic-host snapshot-space $snapshots $((2 * size))
 
   work=$(mktemp -d $snapshots/.new.XXXXXX)
   trap 'rm -rf "$work"' EXIT
@@ -575,21 +555,11 @@ save_scheduled_snapshot() {
   cluster=$(sed -n 's/^clusterName: "\{0,1\}\([^"]*\).*/\1/p' $etc/aic/init.yaml)
   find_release kubeadm
   echo "$cluster $found" >"$work/about"
-  tar -C "$work" -cf "$work/archive" about keys.tar snapshot
-  sync "$work/archive"
-  tar -C "$work" --compare -f "$work/archive"
-
-  # The list precedes the new file, which a wrong clock could make the oldest.
-  set -- $snapshots/*Z.tar
-  now=$(date -u +%Y%m%dT%H%M%SZ)
-  [ ! -e "$snapshots/$now.tar" ] || fail "$snapshots/$now.tar already exists; check the clock"
-  mv "$work/archive" "$snapshots/$now.tar"
-  sync $snapshots
-  delete_oldest "$@"
-  echo "Saved $snapshots/$now.tar"
+  aic-host store-snapshot "$work" about keys.tar snapshot
+  aic-renewal report-snapshot
 }
 
-# snapshot [RELEASE]: the snapshot before an upgrade to RELEASE is never deleted.
+# snapshot [RELEASE]: the snapshot before an upgrade to RELEASE is not rotated.
 do_snapshot() {
   if [ $# = 0 ]; then
     save_scheduled_snapshot
@@ -599,6 +569,11 @@ do_snapshot() {
   now=$(date +%Y%m%d%H%M%S)
   mkdir -p /var/backups
   save_snapshot "/var/backups/aic-before-$1-$now.db"
+}
+
+do_erase_snapshots() {
+  aic-host erase $snapshots
+  rm -f /var/backups/aic-before-*.db
 }
 
 # backup DIRECTORY

@@ -5,6 +5,7 @@
 #   lock [--no-check] Wait until no other host renews, and check that the other hosts are healthy.
 #   unlock [CHECKS]   Wait until this host's API server has passed consecutive checks, and let the next host renew.
 #   report NODE TIME  Record when the certificates of a node expire. Prometheus reads this Lease.
+#   report-snapshot   Record in another Lease that this host has saved an etcd snapshot.
 # shellcheck disable=SC2317 # The last line calls the functions by name.
 set -eu
 
@@ -106,12 +107,17 @@ do_unlock() {
   [ "$holder" != "$host" ] || api delete lease aic-renewal
 }
 
-do_report() {
-  object=$(lease "aic-certificates-$1" "$1" "$2")
+# apply_lease NAME HOLDER TIME
+apply_lease() {
+  object=$(lease "$@")
   echo "$object" | api apply --server-side --force-conflicts -f - >/dev/null
 }
 
-action=do_${1:-}
+do_report() { apply_lease "aic-certificates-$1" "$1" "$2"; }
+
+do_report_snapshot() { apply_lease "aic-snapshot-$host" "$host" now; }
+
+action=do_$(echo "${1:-}" | tr - _)
 has "$action" || fail 'unknown command; see the top of this script'
 shift
 host=$(uname -n)

@@ -102,6 +102,52 @@ def has_sonic_image(name: str) -> bool:
     return bool(subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip())
 
 
+def buffer_profiles(config: dict, table: str, port: str, priority: int) -> list[str]:
+    """The profiles of a priority. A key such as `Ethernet0,Ethernet4|3-4` has ports and a range."""
+    profiles = []
+    for key, fields in config.get(table, {}).items():
+        ports, _, numbers = key.rpartition("|")
+        first, _, last = numbers.partition("-")
+        if port in ports.split(",") and int(first) <= priority <= int(last or first):
+            # Older releases write [BUFFER_PROFILE|NAME].
+            profiles.append(fields.get("profile", "").strip("[]").split("|")[-1])
+    return profiles
+
+
+def has_headroom(config: dict, port: str, priority: int) -> bool:
+    """Sources: cfgmgr/buffermgr.cpp in sonic-swss, and buffers_config.j2 in sonic-buildimage."""
+    is_dynamic = config["DEVICE_METADATA"]["localhost"].get("buffer_model") == "dynamic"
+    for name in buffer_profiles(config, "BUFFER_PG", port, priority):
+        profile = config.get("BUFFER_PROFILE", {}).get(name, {})
+        is_computed = name == "NULL" or profile.get("headroom_type") == "dynamic"
+        if int(profile.get("xoff", 0)) > 0 or (is_dynamic and is_computed):
+            return True
+
+    # The traditional model derives the headroom of each PFC priority from the cable's length.
+    has_pool = "ingress_lossless_pool" in config.get("BUFFER_POOL", {})
+    lengths = [row.get(port, "0m") for row in config.get("CABLE_LENGTH", {}).values()]
+    return not is_dynamic and has_pool and any(length != "0m" for length in lengths)
+
+
+def require_lossless_buffers(config: dict, new: dict) -> None:
+    """Without them, the switch would drop the packets that the NICs expect it to pause."""
+    for port, fields in new.get("PORT_QOS_MAP", {}).items():
+        for priority in map(int, filter(None, fields.get("pfc_enable", "").split(","))):
+            queue_profiles = buffer_profiles(config, "BUFFER_QUEUE", port, priority)
+            if not has_headroom(config, port, priority):
+                reason = "BUFFER_PG gives it no headroom"
+            elif any("lossy" in name for name in queue_profiles):
+                reason = "BUFFER_QUEUE gives it a lossy profile"
+            else:
+                continue
+
+            raise ValueError(
+                f"the file was not loaded, because it enables PFC for priority {priority} on "
+                f"{port}, but {reason}. Set the design's `congestion` to a lossless priority of "
+                "the switch, or add the vendor's buffer tables to the file with a `patch`"
+            )
+
+
 def load_sonic(file: Path, old: str) -> None:
     new, previous = json.loads(file.read_text()), json.loads(old or "{}")
     if "MCLAG_DOMAIN" in new and not has_sonic_image("docker-iccpd"):
@@ -123,6 +169,7 @@ def load_sonic(file: Path, old: str) -> None:
     for table, rows in new.items():
         for key, fields in rows.items():
             config.setdefault(table, {}).setdefault(key, {}).update(fields)
+    require_lossless_buffers(config, new)
 
     staged = SONIC_CONFIG.with_suffix(".new")
     staged.touch(SONIC_CONFIG.stat().st_mode)

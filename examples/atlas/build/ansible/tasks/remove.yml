@@ -51,7 +51,9 @@
     aic_question: >-
       {{ ['This deletes:'] + aic_deleted + (['Nothing on the machine, which does not answer. Reinstall it before it starts again.']
       if aic_removed.stdout | default('') != aic_name else
-      ['Kubernetes on the machine, which then reboots' ~ (', and the volumes that the cluster has created on its disks' if aic_erase_data | bool else '')]) }}
+      ['Kubernetes and any etcd snapshots on the machine, which then reboots'
+      ~ (', and the volumes that the cluster has created on its disks'
+      if aic_erase_data | bool else '')]) }}
 
 - name: Drain the node, move its data and remove its etcd member
   ansible.builtin.import_tasks: operate.yml
@@ -65,10 +67,13 @@
     - name: Install the host scripts
       ansible.builtin.import_tasks: scripts.yml
 
+    # The snapshots contain the keys of a cluster that keeps running.
     - name: Remove Kubernetes
       aic_steps:
         run: >-
-          {{ aic_plan.steps | selectattr('phase', 'in', ['reset'] + ['erase'] * (aic_erase_data | bool))
+          {{ (aic_plan.steps | selectattr('phase', 'eq', 'reset') | list +
+          aic_plan.steps | selectattr('phase', 'eq', 'erase')
+          | selectattr('name', 'match', '' if aic_erase_data | bool else 'erase-snapshots') | list)
           | selectattr('roles', 'contains', aic_state.role) | list }}
         timeout: "{{ aic_step_timeout }}"
       environment:

@@ -311,6 +311,15 @@ spec:
         runbook: Restore or replace the node before you do any other control plane maintenance.
         source: control_plane
         summary: "One of 3 control plane nodes is down: one more failure will make the API server unavailable."
+    - alert: EtcdBackupOld
+      expr: group by (node) (kube_node_info{node=~"infra-[0-9]+-cp"}) unless on (node) label_replace(abs(time() - kube_lease_renew_time{lease=~"aic-snapshot-.+"}) < 3600, "node", "$1", "lease", "aic-snapshot-(.+)")
+      for: 7h
+      labels:
+        severity: warning
+      annotations:
+        runbook: Run `journalctl -u aic-snapshot` on the host that the `node` label names.
+        source: control_plane
+        summary: A control plane host has not saved its last scheduled etcd snapshot.
     - alert: ControlPlaneCertificatesExpire
       expr: kube_lease_renew_time{lease=~"aic-certificates-.+"} - time() < 30 * 86400
       for: 15m

@@ -75,7 +75,48 @@ spec:
   # Excludes link-local addresses, on which cloud providers serve node credentials.
   # Excludes the cluster's own address ranges only as far as the design knows them.
   egress:
-  - to:
+  # All ports except those of file protocols, so that a member can use a file server only through a mount.
+  - ports:
+    - endPort: 79
+      port: 1
+      protocol: TCP
+    - endPort: 110
+      port: 80
+      protocol: TCP
+    - endPort: 138
+      port: 112
+      protocol: TCP
+    - endPort: 442
+      port: 140
+      protocol: TCP
+    - endPort: 444
+      port: 443
+      protocol: TCP
+    - endPort: 987
+      port: 446
+      protocol: TCP
+    - endPort: 2048
+      port: 989
+      protocol: TCP
+    - endPort: 20047
+      port: 2050
+      protocol: TCP
+    - endPort: 65535
+      port: 20050
+      protocol: TCP
+    - endPort: 110
+      port: 1
+      protocol: UDP
+    - endPort: 2048
+      port: 112
+      protocol: UDP
+    - endPort: 20047
+      port: 2050
+      protocol: UDP
+    - endPort: 65535
+      port: 20050
+      protocol: UDP
+    to:
     - ipBlock:
         cidr: 0.0.0.0/0
         except:

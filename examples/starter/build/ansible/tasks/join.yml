@@ -16,8 +16,13 @@
 
     - name: Restore etcd and the keys
       ansible.builtin.command: >-
-        {{ '/opt/aic/bin/aic-kubeadm restore-snapshot /var/lib/aic/restore.backup ' ~ aic_plan.endpoint
+        {{ '/opt/aic/bin/' ~ aic_restore ~ ' /var/lib/aic/restore.backup ' ~ aic_plan.endpoint
         if aic_fetched.is_snapshot is defined else '/opt/aic/bin/aic-backup restore /var/lib/aic/restore.backup' }}
+      vars:
+        aic_rancher: "{{ aic_plan.release | regex_findall('[+](k3s|rke2)') | join }}"
+        aic_restore: >-
+          {{ 'aic-rancher restore-snapshot ' ~ aic_rancher ~ ' server' if aic_rancher
+          else 'aic-kubeadm restore-snapshot' }}
       changed_when: true
 
     - name: Delete the copy

@@ -126,6 +126,15 @@ spec:
         runbook: Check whether other processes use the etcd disk. To replace it, follow "Replace an etcd disk" in `aic explain growth.md`.
         source: control_plane.etcd
         summary: The p99 fsync latency of etcd is above 10 ms.
+    - alert: EtcdBackupOld
+      expr: group by (node) (kube_node_info{node=~"shelf-cp"}) unless on (node) label_replace(abs(time() - kube_lease_renew_time{lease=~"aic-snapshot-.+"}) < 3600, "node", "$1", "lease", "aic-snapshot-(.+)")
+      for: 7h
+      labels:
+        severity: warning
+      annotations:
+        runbook: Run `journalctl -u aic-snapshot` on the host that the `node` label names.
+        source: control_plane
+        summary: A control plane host has not saved its last scheduled etcd snapshot.
     - alert: ControlPlaneCertificatesExpire
       expr: kube_lease_renew_time{lease=~"aic-certificates-.+"} - time() < 30 * 86400
       for: 15m

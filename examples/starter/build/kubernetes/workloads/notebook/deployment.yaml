@@ -26,11 +26,12 @@ spec:
       labels:
         aic.local/callable: "true"
         aic.local/shares-hosts: "true"
+        aic.local/writes-notebooks: "true"
         app.kubernetes.io/managed-by: aic
         app.kubernetes.io/name: notebook
     spec:
       affinity:
-        # Small servers share hosts, which leaves whole hosts for large models and jobs.
+        # Small servers share hosts, which leaves whole hosts for the jobs of queue `everyone`.
         podAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
           - podAffinityTerm:
@@ -45,7 +46,7 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
           - labelSelector:
               matchLabels:
-                app.kubernetes.io/name: notebook
+                aic.local/writes-notebooks: "true"
             topologyKey: kubernetes.io/os
       automountServiceAccountToken: false
       containers:
