@@ -24,6 +24,7 @@ import ready_devices
 import ready_excuses
 import ready_jobs
 import server_orders
+import writers
 
 from kit import control_plane, gpu_records, nodes
 from kit.bundle import build, capacity, examples, load, read_plan
@@ -285,4 +286,5 @@ main(
     | {f"example-{name}": functools.partial(test_example, name) for name in examples()}
     | dead_hosts.TESTS
     | old_state.TESTS
+    | writers.TESTS
 )
