@@ -387,14 +387,13 @@ const ROUTED: &str =
     "topology : leaf_spine, routed { loopbacks = 10.0.0.0/24, links = 10.1.0.0/20 }";
 
 /// Kind, vendor and fields of fabrics.
-const SHAPES: [(&str, &str, &str); 9] = [
+const SHAPES: [(&str, &str, &str); 8] = [
     ("infiniband", "nvidia", "topology : leaf_spine"),
     ("infiniband", "nvidia", "topology : rail_optimized { unit = 8 }"),
     ("infiniband", "nvidia", "topology : rail_only { unit = 8 }"),
     ("infiniband", "nvidia", "core = small, topology : fat_tree { tiers = 3 }"),
     ("infiniband", "nvidia", "topology : dragonfly_plus { groups = 3 }"),
     ("ethernet", "nvidia", "topology : leaf_spine, oversubscription = 3:1"),
-    ("ethernet", "edgecore", "topology : leaf_spine"),
     ("ethernet", "nvidia", ROUTED),
     ("ethernet", "edgecore", ROUTED),
 ];

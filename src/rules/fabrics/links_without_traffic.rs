@@ -6,12 +6,14 @@ use crate::language::design::{
 };
 use crate::plan::topology::analysis::{Group, groups};
 use crate::plan::topology::bonds::has_bonds;
-use crate::plan::topology::forwarding::idle_host_links;
+use crate::plan::topology::forwarding::{idle_host_links, lacp_system};
+use crate::plan::topology::graph::site_exits;
 use crate::plan::topology::nics::configures_hosts;
 use crate::plan::topology::{Tier, ports};
 use crate::rules::addresses::{routed_help, spans_leaves};
 use crate::rules::checks::named_checks;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::support::base::compact::IntoSet as _;
 use crate::support::base::names::count_of;
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -52,7 +54,7 @@ fn check(cx: &Context, report: &mut Report) {
             report_all(
                 report,
                 [
-                    blocked_links(cx, id, fabric),
+                    blocked_links(cx, id, fabric).or_else(|| loop_through_site(cx, id, fabric)),
                     missing_peer_link(cx, id, fabric),
                     ignored_inter_leaf(fabric),
                 ],
@@ -97,13 +99,10 @@ fn blocked_links(cx: &Context, id: FabricId, fabric: &Fabric) -> Option<Diagnost
         plan.blocked_links, fabric.name
     );
     let at = fabric.at.field("topology");
-    let has_sonic = fabric.switch_models().any(|model| model.operating_system() == SwitchOs::Sonic);
-    let diagnostic = if has_sonic {
+    let diagnostic = if has_sonic(fabric) {
         let message =
             format!("the links between the SONiC switches of fabric `{}` form a loop", fabric.name);
-        SONIC_LOOP.diagnostic(at, message).why(
-            "their files enable no spanning tree, so a broadcast circles until the links are full",
-        )
+        SONIC_LOOP.diagnostic(at, message).why(NO_SPANNING_TREE)
     } else {
         BLOCKED_LINKS.diagnostic(at, message).with_severity(Severity::Warning)
     };
@@ -134,6 +133,35 @@ fn blocked_links(cx: &Context, id: FabricId, fabric: &Fabric) -> Option<Diagnost
     })
 }
 
+const NO_SPANNING_TREE: &str =
+    "their files enable no spanning tree, so a broadcast circles until the links are full";
+
+fn has_sonic(fabric: &Fabric) -> bool {
+    fabric.switch_models().any(|model| model.operating_system() == SwitchOs::Sonic)
+}
+
+/// The uplinks of a bridged fabric all reach its gateway, so the site joins them too.
+fn loop_through_site(cx: &Context, id: FabricId, fabric: &Fabric) -> Option<Diagnostic> {
+    if !has_sonic(fabric) || fabric.routed().is_some() {
+        return None;
+    }
+
+    let exits = site_exits(cx.design, cx.topology, id);
+    let bonds = exits.iter().map(|exit| lacp_system(cx.design, cx.topology, exit.leaf)).into_set();
+    let mut links = cx.topology.links_of(&cx.topology.fabrics[id]).iter();
+    if bonds.len() < 2 || !links.any(|link| link.a.switch().is_some()) {
+        return None;
+    }
+
+    let message = format!(
+        "the SONiC switches of fabric `{}` form a loop with your site, through {} uplink bonds",
+        fabric.name,
+        bonds.len()
+    );
+    let found = SONIC_LOOP.diagnostic(fabric.at.field("uplink"), message).why(NO_SPANNING_TREE);
+    Some(found.help("use one leaf, or one pair with `redundancy = mlag`").or(USE_EVPN_SWITCHES))
+}
+
 /// Otherwise, `spines = 1` is an error whose help leads back to the loop.
 fn fits_one_spine(cx: &Context, id: FabricId, fabric: &Fabric) -> bool {
     let Some(spine) = &fabric.spine else { return false };
@@ -142,10 +170,13 @@ fn fits_one_spine(cx: &Context, id: FabricId, fabric: &Fabric) -> bool {
         capacity += cages.count * cages.links * i64::from(cages.rate.map_or(0, ports::mbps));
     }
 
-    let is_spine = |id| cx.topology.switches[id].tier == Tier::Spine;
-    let links = cx.topology.links_of(&cx.topology.fabrics[id]).iter();
-    let uplinks = links.filter(|link| link.b.switch().is_some_and(is_spine));
-    uplinks.map(|link| i64::from(link.rate)).sum::<i64>() <= capacity
+    let mut load = 0;
+    for link in cx.topology.links_of(&cx.topology.fabrics[id]) {
+        if link.b.switch().is_some_and(|upper| cx.topology.switches[upper].tier == Tier::Spine) {
+            load += i64::from(link.rate);
+        }
+    }
+    load <= capacity
 }
 
 fn needs_bridge(cx: &Context, id: FabricId, fabric: &Fabric) -> bool {

@@ -14,7 +14,7 @@ mod transit;
 use std::sync::OnceLock;
 
 pub(crate) use devices::{Device, Devices, Lost};
-pub(crate) use mesh::Mesh;
+pub(crate) use mesh::{Mesh, site_exits};
 use mesh::{Pieces, Port};
 pub(crate) use storage::{Durability, Gap, Health, Server};
 pub(crate) use throughput::{CONNECTIONS, DECLARED, DISKS, Limit, Path, Paths};
@@ -24,7 +24,6 @@ use super::fabric::SwitchId;
 use super::{End, Topology, is_management};
 use crate::language::design::{Design, Fabric, FabricId, FabricWord, HostId, NetworkId};
 use crate::support::base::Table;
-pub(super) use mesh::site_exits;
 
 /// The parts of the graph that are built on first use.
 #[derive(Debug, Default)]
