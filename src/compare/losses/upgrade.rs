@@ -80,7 +80,8 @@ fn longhorn_tolerations(sides: [&Side; 2]) -> Option<Lost> {
     }
 
     let remedy = format!(
-        "add `addon longhorn {{ values {{ defaultSettings {{ taintToleration = {deployed:?} }} }} }}`"
+        "add `@allow(addon-override, \"deployed\") addon longhorn {{ values {{ defaultSettings {{ \
+        taintToleration = {deployed:?} }} }} }}`, or add that value to your `addon longhorn`"
     );
     let how = "change, which needs a stop of all pods that use its volumes".into();
     Some(changed("the tolerations of Longhorn".into(), how, Some(remedy), VALUES))

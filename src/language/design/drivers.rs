@@ -465,9 +465,14 @@ const LONGHORN: Driver = Driver {
             true => "delete-both-statefulset-and-deployment-pod",
             false => "do-nothing",
         };
+        let taints = nodes.taints.iter().filter_map(|taint| taint.rsplit_once(':'));
+        let tolerations = Value::from_iter(
+            taints
+                .map(|(key, effect)| json!({ "key": key, "operator": "Exists", "effect": effect })),
+        );
         json!({
-            "longhornManager": { "tolerations": nodes.tolerations },
-            "longhornDriver": { "tolerations": nodes.tolerations },
+            "longhornManager": { "tolerations": tolerations },
+            "longhornDriver": { "tolerations": tolerations },
             "persistence": { "createStorageClass": false },
             "networkPolicies": { "restrictInternalTraffic": false },
             // Argo CD would run the hook before its ServiceAccount exists.

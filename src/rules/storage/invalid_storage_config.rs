@@ -36,7 +36,44 @@ fn check(cx: &Context, report: &mut Report) {
             report,
         );
         report.extend(address_as_name(cx, storage));
+        report.extend(untolerated_taint(cx, id, storage));
     }
+}
+
+/// A design can keep the deployed tolerations, which then lack those of a new pool.
+fn untolerated_taint(cx: &Context, id: StorageId, storage: &Storage) -> Option<Diagnostic> {
+    storage.longhorn()?;
+    let addon = cx.design.addons.iter().find(|addon| addon.name == "longhorn")?;
+    let stated = addon.values.as_ref()?["defaultSettings"]["taintToleration"].as_str()?;
+    // An entry is `KEY=VALUE:EFFECT` or `KEY:EFFECT`, and an empty key matches every taint.
+    let keys =
+        stated.split(';').filter_map(|entry| entry.trim().split(['=', ':']).next()).into_set();
+    if keys.contains("") && !stated.is_empty() {
+        return None;
+    }
+
+    for (pool_id, pool) in cx.pools() {
+        let mut workloads = cx.design.workloads.iter();
+        let has_client = workloads.any(|workload| {
+            cx.design.pool_of(workload) == Some(pool_id)
+                && workload.mounts.iter().any(|it| cx.design.volumes[it.volume].storage == id)
+        });
+        let has_replicas = pool.hosts.iter().any(|host| storage.hosts().contains(host));
+
+        let missing = cx.nodes.taints[pool_id].iter().find(|taint| !keys.contains(&*taint.key));
+        if let Some(taint) = missing
+            && (has_client || has_replicas)
+        {
+            let message = format!("Longhorn does not tolerate the taint of pool `{}`", pool.name);
+            let help = format!(
+                "add `{}:{}` to `taintToleration`; Longhorn applies it after you stop all pods \
+                that use its volumes",
+                taint.key, taint.effect
+            );
+            return Some(RULE.diagnostic_at(addon.at.field("values"), message).help(help));
+        }
+    }
+    None
 }
 
 /// Elsewhere, the scripts of the hosts find the disks by their number and size.
