@@ -32,6 +32,10 @@ impl InstallPlan {
     fn settings(&self, pool: &str) -> Value {
         let mut settings = json!({ "effects": {}, "keep": {}, "steps": {}, "capacities": {} });
         for row in &self.effects {
+            // Only a reset erases data, and only on request.
+            if row["name"] == effects::ERASE.name() {
+                continue;
+            }
             if row["pools"].as_array().is_some_and(|pools| pools.contains(&pool.into())) {
                 settings["effects"][row["name"].as_str().unwrap_or_default()] = row["text"].clone();
             }
