@@ -119,12 +119,6 @@ impl Compilation {
     /// The form of each `batch` job's name, for the lock file.
     #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI writes locks"))]
     pub(crate) fn locked_jobs(&self) -> LockedJobs {
-        // A name depends on the generated Job, and only a build has generated it already.
-        let has_jobs = self.design.workloads.iter().any(|it| it.word() == WorkloadWord::Batch);
-        if has_jobs && self.job_names.get().is_none() && !self.has_errors() {
-            super::lower::unmirrored(self);
-        }
-
         // A design with errors has no bundle, so its deployed names stay.
         let Some(names) = self.job_names.get() else { return self.design.lock.jobs.clone() };
 

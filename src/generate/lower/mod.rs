@@ -82,6 +82,18 @@ pub(crate) fn choices_of(c: &Compilation) -> &[Choice] {
     c.chosen.get().map_or(&[], Vec::as_slice)
 }
 
+/// The forms of the jobs' names. They depend on the generated Jobs, which only a build has already.
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) fn locked_jobs(c: &Compilation) -> crate::language::design::locked_jobs::LockedJobs {
+    use crate::language::design::WorkloadWord;
+
+    let has_jobs = c.design.workloads.iter().any(|workload| workload.word() == WorkloadWord::Batch);
+    if has_jobs && c.job_names.get().is_none() && !c.has_errors() {
+        unmirrored(c);
+    }
+    c.locked_jobs()
+}
+
 /// Like [`unmirrored`], but also returns what the patches have done.
 pub(crate) fn patched(c: &Compilation) -> (Artifacts, patches::Applied) {
     let (cluster, mut artifacts) = (&c.design.cluster, Artifacts::default());

@@ -134,7 +134,12 @@ impl Waits {
         let job =
             objects.get(&id).and_then(|of_unit| of_unit.iter().find(|it| it["kind"] == "Job"));
         let job = job.unwrap_or(&Value::Null);
-        inputs += &sorted(&job["spec"]);
+        // An awaited Job has no time to live, so a patch of it changes nothing.
+        let mut spec = job["spec"].clone();
+        if let Some(fields) = spec.as_object_mut() {
+            fields.shift_remove(TIME_TO_LIVE);
+        }
+        inputs += &sorted(&spec);
 
         let read = references::of(job);
         for (&provider, map) in
@@ -173,6 +178,8 @@ impl Waits {
         self.rows.iter().filter(move |row| row.unit == Some(id)).map(|row| row.provider)
     }
 }
+
+const TIME_TO_LIVE: &str = "ttlSecondsAfterFinished";
 
 /// The jobs that are deployed with a hash in their names.
 fn with_locked_hash(c: &Compilation) -> Vec<WorkloadId> {
@@ -261,7 +268,7 @@ pub(crate) fn name_runs(c: &Compilation, artifacts: &mut Artifacts) {
                 job.value["metadata"]["name"] = name.text.clone().into();
                 job.value["metadata"]["labels"]["aic.local/run-of"] = workload.clone().into();
                 if is_awaited && let Some(spec) = job.value["spec"].as_object_mut() {
-                    spec.shift_remove("ttlSecondsAfterFinished");
+                    spec.shift_remove(TIME_TO_LIVE);
                 }
                 job.reasons.push(("/metadata/name".into(), reason.into()));
             }
