@@ -174,6 +174,80 @@ fn two_declared_writers_do_not_block_each_other() {
     }
 }
 
+fn with_objects(text: &str) -> StringMap {
+    with_file(&with_database(NFS, &[]), "db.yaml", text)
+}
+
+#[track_caller]
+fn assert_stops_first(old: &StringMap, new: &StringMap, server: &str) {
+    let script = commands(&compared(old, new));
+    let position = |text: &str| script.find(text).unwrap_or_else(|| panic!("{text}: {script}"));
+    assert!(position(&format!("delete {server}")) < position("--for=delete"), "{script}");
+    assert!(position("--for=delete") < position("owned.sh apply kubernetes/workloads/"));
+}
+
+#[test]
+fn the_old_writer_stops_first_wherever_no_fence_sees_it() {
+    let recreated = with_database(NFS, &[RECREATE]);
+    let set = with_database(NFS, &[("kind: Deployment", "kind: StatefulSet")]);
+    assert_stops_first(&recreated, &set, "deployment/db/db");
+
+    // A second writer changes the label of the first one's fence.
+    let strategy = "strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } }";
+    let text = edited(DATABASE, "replicas: 1", strategy);
+    let (_, server) = text.split_once("---").unwrap();
+    let both = format!("{text}---{}", server.replace(": db", ": backup"));
+    assert_stops_first(&with_objects(&text), &with_objects(&both), "deployment/db/db");
+
+    let updated = with_objects(&text.replace("db:1", "db:1.1"));
+    assert!(!commands(&compared(&with_objects(&text), &updated)).contains("--for=delete"));
+}
+
+#[test]
+fn an_existing_directory_keeps_one_writer_in_another_namespace() {
+    let [old, new] = ["web", "site"].map(|name| {
+        let volume = "access = read_write_once, existing = \"data\"";
+        let files = with_volume(NFS, volume, "service { replicas = 1");
+        with_edits(&files, &[("workload user", &format!("workload {name}"))])
+    });
+    assert_stops_first(&old, &new, "deployment/web/web");
+}
+
+#[test]
+fn an_autoscaler_cannot_add_a_writer() {
+    let scaler = "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\n\
+        metadata: { name: db }\nspec:\n  maxReplicas: 3\n  \
+        scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: db }\n";
+    let found = finding(&with_objects(&format!("{DATABASE}{scaler}")), "AIC1201").unwrap();
+    assert!(found.message.contains("in 3 pods"), "{found:?}");
+}
+
+#[test]
+fn kept_tolerations_of_longhorn_must_cover_its_pools() {
+    for (taint, is_refused) in [("amd.com/gpu", true), ("nvidia.com/gpu", false)] {
+        let addon = format!(
+            "addon longhorn {{ values {{ defaultSettings {{ \
+            taintToleration = \"{taint}:NoSchedule\" }} }} }}"
+        );
+        let services = "host cpu : server_1u\npool services { hosts = cpu }";
+        let files = lab(&[LONGHORN, services, &addon]);
+        assert_eq!(finding(&files, "AIC1219").is_some(), is_refused, "{taint}");
+    }
+}
+
+#[test]
+fn sonic_switches_form_no_loop_through_the_site() {
+    for (fields, is_refused) in [
+        ("topology : leaf_spine { leaves = 2, spines = 1 }, redundancy = none", true),
+        ("topology : leaf_only { leaves = 1 }, redundancy = none", false),
+    ] {
+        let fabric = format!("leaf = as7726_32x, uplink {{ links = 2 }}, {fields}");
+        let files = with_edits(&lab(&[]), &[("existing = true", &fabric)]);
+        let is_loop = reported(&checked(&files)).iter().any(|it| it.contains("form a loop"));
+        assert_eq!(is_loop, is_refused, "{:?}", reported(&checked(&files)));
+    }
+}
+
 fn longhorn_settings(files: &StringMap) -> Value {
     documents(&built(files), "install/longhorn/values.yaml")[0]["defaultSettings"].clone()
 }

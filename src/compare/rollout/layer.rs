@@ -32,6 +32,11 @@ impl Rollout<'_> {
             task.actions.extend(actions.into_iter().filter_map(for_person));
             task.checks.clear();
 
+            if changes.iter().any(|(stage, _)| *stage == Stage::Workloads) {
+                let writers =
+                    self.old_writers().into_iter().map(|it| it.deployed_name().to_owned());
+                task.ask_for("delete these servers, and wait until their pods are gone:", writers);
+            }
             add_changes(&mut task, &changes);
             self.add_drains(&mut task);
             task.actions.extend(later.into_iter().filter_map(for_person));

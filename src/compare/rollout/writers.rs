@@ -10,34 +10,32 @@ use super::{Action, Rollout};
 use crate::compare::{Change, ChangeKind};
 use crate::support::base::escape::shell_word;
 
-/// A PVC, by its namespace and its name.
-type Claim<'a> = [&'a str; 2];
-
 impl<'a> Rollout<'a> {
-    /// The removed or renamed servers that mount a PVC which a new or changed server guards.
+    /// The servers whose old pods would write to a single-node volume beside a new pod.
     pub(super) fn old_writers(&self) -> Vec<&'a Change> {
         let mut servers = self.changes(&[Stage::Workloads, Stage::Removal]);
         servers.retain(|change| is_server(change));
         let [old, new] = &self.comparison.servers;
+        let successor = |change: &Change| new.get(&change.id()?.to_string());
 
-        let mut guarded = BTreeSet::<Claim>::new();
-        for id in servers.iter().filter_map(|change| change.id()) {
-            let Some(server) = new.get(&id.to_string()).filter(|it| it.is_fenced) else { continue };
-            let namespace = id.namespace.as_deref().unwrap_or_default();
-            guarded.extend(server.claims.iter().map(|claim| [namespace, claim.as_str()]));
+        let mut guarded = BTreeSet::new();
+        for server in servers.iter().filter_map(|change| successor(change)) {
+            guarded.extend(&server.writing.data);
         }
 
         servers.retain(|change| {
-            let is_leaving = change.what == ChangeKind::Removed || is_renamed(change);
-            let Some(id) = change.deployed_id() else { return false };
-            let namespace = id.namespace.as_deref().unwrap_or_default();
-            let mut claims = old.get(&id.to_string()).into_iter().flat_map(|it| &it.claims);
-            is_leaving && claims.any(|claim| guarded.contains(&[namespace, claim.as_str()]))
+            let deployed = change.deployed_id().and_then(|id| old.get(&id.to_string()));
+            let Some(deployed) = deployed.map(|server| &server.writing) else { return false };
+
+            if change.what == ChangeKind::Removed || is_renamed(change) {
+                return deployed.data.iter().any(|data| guarded.contains(data));
+            }
+            successor(change).is_some_and(|server| server.writing.overlooks(deployed))
         });
         servers
     }
 
-    /// The pods of an earlier release lack the label that the new pod waits for.
+    /// No fence covers another namespace, a StatefulSet or the pods of an earlier release.
     pub(super) fn stop_old_writers(&self) -> Vec<Action> {
         let mut actions = Vec::new();
         for change in self.old_writers() {
@@ -48,7 +46,7 @@ impl<'a> Rollout<'a> {
             actions.push(Action::Run(format!(
                 "kubectl wait pod -n {} --selector {} --for=delete --timeout=30m",
                 shell_word(id.namespace.as_deref().unwrap_or_default()),
-                shell_word(&server.selector)
+                shell_word(&server.writing.selector())
             )));
         }
         actions

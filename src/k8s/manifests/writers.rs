@@ -4,14 +4,13 @@
 //! So each writer has a label for the PVC, and an anti-affinity to that label. The scheduler counts
 //! a terminating pod, so a new pod waits until the old one is gone, whatever its name is.
 
-use std::sync::Arc;
-
 use k8s_openapi::api::core::v1::PodAffinityTerm;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 
+use super::tree::Tree;
 use super::volumes::access_of;
 use super::yaml::Node;
-use super::{Manifest, Object, Pods, kinds};
+use super::{Manifest, Object, kinds};
 use crate::language::design::{Access, Design, Volume, Workload};
 use crate::support::base::compact::set_of;
 use crate::support::base::names::shortened;
@@ -59,22 +58,27 @@ impl<'a> Writers<'a> {
 
     /// The fences that the bundle inserts into a manifest's object.
     pub fn fences_of_object(self, object: &'a Object) -> Vec<Fence> {
+        // The design has allowed AIC1233. With a fence, each pod would wait for the other.
+        if surges(object) {
+            return Vec::new();
+        }
+
         let claims = set_of(self.guarded_claims(object).into_iter().map(|name| name.as_str()));
         claims.into_iter().map(|claim| self.fence(&object.home, claim, &object.name)).collect()
     }
 
     /// The `claimName` of each ReadWriteOnce PVC that a Deployment with one pod writes to. Whoever
     /// states more replicas has a program that can share its files.
-    pub fn guarded_claims(self, object: &'a Object) -> Vec<&'a Arc<Node>> {
+    pub fn guarded_claims(self, object: &'a Object) -> Vec<&'a Node> {
         let [pods] = &object.pods[..] else { return Vec::new() };
         if !object.is(kinds::DEPLOYMENT) || pods.count > 1 {
             return Vec::new();
         }
 
-        let mut claims = written_claims(pods);
+        let mut claims = written_claims(&*pods.node);
         claims
             .retain(|name| self.access(&object.home, name.as_str()) == Some(Access::ReadWriteOnce));
-        if !claims.is_empty() && self.is_scaled_out(object) {
+        if !claims.is_empty() && self.most_pods(object, 1) > 1 {
             return Vec::new();
         }
         claims
@@ -107,7 +111,9 @@ impl<'a> Writers<'a> {
         {
             for (object, pods) in manifest.started() {
                 let is_neighbor = object.home == namespace && !pods.end();
-                if is_neighbor && written_claims(pods).iter().any(|name| name.as_str() == claim) {
+                if is_neighbor
+                    && written_claims(&*pods.node).iter().any(|name| name.as_str() == claim)
+                {
                     count += 1;
                 }
             }
@@ -131,36 +137,48 @@ impl<'a> Writers<'a> {
         }
     }
 
-    /// Whether an autoscaler can give the object a second pod.
-    fn is_scaled_out(self, object: &Object) -> bool {
-        let scalers = [kinds::HORIZONTAL_POD_AUTOSCALER, kinds::SCALED_OBJECT];
-        let mut all =
-            self.manifests.iter().flat_map(|it| scalers.iter().flat_map(|kind| it.all_of(*kind)));
-        all.any(|scaler| {
-            let most =
-                scaler.root.int("spec.maxReplicas").or(scaler.root.int("spec.maxReplicaCount"));
-            scaler.home == object.home
-                && scaler.root.str("spec.scaleTargetRef.name") == object.name
-                && most != Some(1)
-        })
+    /// The number of pods that an autoscaler can give an object, or else the `stated` number.
+    pub fn most_pods(self, object: &Object, stated: i64) -> i64 {
+        /// KEDA's default. An HPA must state its maximum.
+        const KEDA_MAXIMUM: i64 = 100;
+
+        let mut most = stated;
+        for kind in [kinds::HORIZONTAL_POD_AUTOSCALER, kinds::SCALED_OBJECT] {
+            for scaler in self.manifests.iter().flat_map(|manifest| manifest.all_of(kind)) {
+                let root = &scaler.root;
+                if scaler.home == object.home && root.str("spec.scaleTargetRef.name") == object.name
+                {
+                    let maximum = root.int("spec.maxReplicas").or(root.int("spec.maxReplicaCount"));
+                    most = most.max(maximum.unwrap_or(KEDA_MAXIMUM));
+                }
+            }
+        }
+        most
     }
 }
 
-/// The `claimName` of each PVC that some container can write to.
-fn written_claims(pods: &Pods) -> Vec<&Arc<Node>> {
-    let is_written = |volume: &str| {
-        pods.all_containers().any(|container| {
-            let mut mounts =
-                container.all("volumeMounts.*").chain(container.all("volumeDevices.*"));
-            mounts.any(|mount| mount.str("name") == volume && !mount.is_on("readOnly"))
-        })
-    };
+/// Whether an update of a Deployment creates the new pod before it deletes the old one.
+pub(crate) fn surges(deployment: &Object) -> bool {
+    let root = &deployment.root;
+    let surge = root.text_at(&["spec", "strategy", "rollingUpdate", "maxSurge"]);
+    root.str("spec.strategy.type") != "Recreate" && !matches!(surge, Some("0" | "0%"))
+}
+
+/// The `claimName` of each PVC that some container of a pod template can write to.
+pub(crate) fn written_claims<T: Tree>(template: &T) -> Vec<&T> {
+    let mut mounts = Vec::new();
+    for containers in ["initContainers", "containers"] {
+        for list in ["volumeMounts", "volumeDevices"] {
+            mounts.extend(template.find(&format!("spec.{containers}.*.{list}.*")));
+        }
+    }
+    mounts.retain(|mount| !mount.holds("readOnly", "true"));
 
     let mut claims = Vec::new();
-    for volume in pods.node.all("spec.volumes.*") {
-        let Some(name) = volume.get_path("persistentVolumeClaim.claimName") else { continue };
-        if !volume.is_on("persistentVolumeClaim.readOnly") && is_written(volume.str("name")) {
-            claims.push(name);
+    for volume in template.find("spec.volumes.*") {
+        let is_written = mounts.iter().any(|it| it.string_of("name") == volume.string_of("name"));
+        if is_written && !volume.holds("persistentVolumeClaim.readOnly", "true") {
+            claims.extend(volume.find("persistentVolumeClaim.claimName"));
         }
     }
     claims

@@ -2,6 +2,7 @@ use std::collections::BTreeMap;
 
 use super::short_lived_volume::suggest_per_host;
 use super::{claims, is_single_node, kind_of};
+use crate::k8s::manifests::writers::Writers;
 use crate::language::design::{
     Access, Design, Mount, PartKind, Storage, StorageKind, StorageWord, Suggest as _, Volume,
     Workload,
@@ -51,19 +52,25 @@ fn check_claims(
     let Source::Written(group) = &pod.source else { return Vec::new() };
     let are_colocated = pod.shape.candidates.len() == 1 || group.spec().has("affinity.podAffinity");
 
+    let stated = match group.object.kind.as_str() {
+        "DaemonSet" => pod.shape.candidates.len() as i64,
+        _ => group.pods.count,
+    };
+    let count =
+        Writers { design: cx.design, manifests: cx.manifests }.most_pods(group.object, stated);
+
     let mut found = Vec::new();
     for name in group.spec().all("volumes.*.persistentVolumeClaim.claimName") {
-        let Some(volume) = claims.get(&(&*group.object.home, name.as_str())) else { continue };
+        // For the stated pods, `check_sharing` reports the design's volumes.
+        let is_declared = |it: &&Volume| it.name == name.as_str() && group.pods.count <= 1;
+        let declared = cx.design.volumes.iter().find(is_declared);
+        let written = claims.get(&(&*group.object.home, name.as_str())).copied();
+        let Some(volume) = written.or(declared) else { continue };
+
         let is_on_one_node = are_colocated || cx.design.storages[volume.storage].is_of_one_host();
         let can_share = is_on_one_node && volume.access != Access::ReadWriteOncePod;
-        if is_single_node(volume) && !can_share && group.pods.count > 1 {
-            found.push(multi_attach(
-                cx,
-                volume,
-                &pod.subject(),
-                group.pods.count,
-                pod.span("mount"),
-            ));
+        if is_single_node(volume) && !can_share && count > 1 {
+            found.push(multi_attach(cx, volume, &pod.subject(), count, pod.span("mount")));
         }
     }
     found

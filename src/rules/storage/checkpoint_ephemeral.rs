@@ -33,7 +33,11 @@ pub(in crate::rules) fn lost_with_host(cx: &Context, promise: &Promise) -> Optio
     let volume = &cx.design.volumes[checkpoint.volume];
     let storage = storage_of(cx, checkpoint);
     let (field, label, help) = if storage.is_of_one_host() {
-        ("storage", format!("`{}` storage is node-local", storage.word()), suggest_storage(cx))
+        let mut help = suggest_storage(cx);
+        if volume.per_host {
+            help += ", remove `per_host`, and set `access = read_write_many`";
+        }
+        ("storage", format!("`{}` storage is node-local", storage.word()), help)
     } else if volume.per_host {
         let help = "remove `per_host`, and use `read_write_many` on a shared file system";
         ("per_host", "each pod's volume is deleted with it".into(), help.into())

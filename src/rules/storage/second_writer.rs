@@ -1,11 +1,9 @@
-use std::sync::Arc;
-
 use crate::k8s::manifests::Object;
 use crate::k8s::manifests::selectors::matches;
-use crate::k8s::manifests::writers::{ALL_NODES, Writers};
+use crate::k8s::manifests::writers::{ALL_NODES, Writers, surges};
 use crate::k8s::manifests::yaml::Node;
 use crate::language::design::GENERATED;
-use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
+use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, manifests};
 use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
@@ -13,6 +11,7 @@ pub static RULE: Rule = Rule {
     severity: Severity::Error,
     summary: "Deployment can start a second writer of a ReadWriteOnce PVC",
     check: Plain(check),
+    on_manifests: &[Standalone],
     in_design: Unwritable("max_surge"),
     explains: &[&manifests::blocked_rollout::RULE],
     ..rule!("second-writer")
@@ -20,6 +19,10 @@ pub static RULE: Rule = Rule {
 
 const CORRUPTION: &str = "ReadWriteOnce allows several pods on one node, and a file server also \
     allows several nodes, so both pods can change the same files";
+
+/// The generator guards only the volumes that it knows.
+const MOUNT_AS_VOLUME: &str = "declare the PVC as a `volume` with a `mount`, and keep the \
+    generated strategy, `podAntiAffinity` and labels";
 
 fn check(cx: &Context, report: &mut Report) {
     let writers = Writers { design: cx.design, manifests: cx.manifests };
@@ -41,13 +44,6 @@ fn check(cx: &Context, report: &mut Report) {
     }
 }
 
-/// Whether an update creates the new pod before it deletes the old one.
-fn surges(deployment: &Object) -> bool {
-    let root = &deployment.root;
-    let surge = root.text_at(&["spec", "strategy", "rollingUpdate", "maxSurge"]);
-    root.str("spec.strategy.type") != "Recreate" && !matches!(surge, Some("0" | "0%"))
-}
-
 fn has_fence(deployment: &Object) -> bool {
     let Some(pod) = deployment.pods.first().map(|pods| &pods.node) else { return false };
     let label = |key: &str| pod.text_at(&["metadata", "labels", key]);
@@ -60,22 +56,26 @@ fn has_fence(deployment: &Object) -> bool {
     })
 }
 
-fn in_update(deployment: &Object, claim: &Arc<Node>) -> Diagnostic {
+fn in_update(deployment: &Object, claim: &Node) -> Diagnostic {
     let message =
         format!("an update of {deployment} can start a second writer of PVC `{}`", claim.as_str());
+    let help = match deployment.root.span.file == GENERATED.file {
+        true => MOUNT_AS_VOLUME,
+        false => "set `strategy: { type: Recreate }` in its `spec`, without `rollingUpdate`",
+    };
     RULE.diagnostic_at(deployment.root.span_at("spec.strategy"), message)
         .at(claim.span, "mounted as writable")
         .why(CORRUPTION)
-        .help("set `strategy: { type: Recreate }` in the Deployment's `spec`")
+        .help(help)
         .or("set `readOnly: true` on the mount")
 }
 
-fn in_rescheduling(deployment: &Object, claim: &Arc<Node>) -> Diagnostic {
+fn in_rescheduling(deployment: &Object, claim: &Node) -> Diagnostic {
     let message =
         format!("a drain can start a second writer of PVC `{}` in {deployment}", claim.as_str());
     RULE.diagnostic_at(deployment.root.span_at("spec.template.spec.affinity"), message)
         .why("a ReplicaSet creates the new pod while the old one is still stopping")
         .why(CORRUPTION)
-        .help("keep the generated `podAntiAffinity` and the label that it selects")
+        .help(MOUNT_AS_VOLUME)
         .or("use `access = read_write_once_pod`")
 }

@@ -18,7 +18,7 @@ fn check(cx: &Context, report: &mut Report) {
 }
 
 fn short_lived(design: &Design, id: VolumeId, volume: &Volume) -> Option<Diagnostic> {
-    let (data, user) = (lasting_data(volume)?, design.short_lived_user(id)?);
+    let (data, user) = (lasting_data(design, volume)?, design.short_lived_user(id)?);
     // AIC1207 reports the volume of a `checkpoint` block.
     if is_named_in_checkpoint(design, id) {
         return None;
@@ -43,10 +43,12 @@ fn short_lived(design: &Design, id: VolumeId, volume: &Volume) -> Option<Diagnos
 }
 
 /// The data of which the volume has the only copy.
-fn lasting_data(volume: &Volume) -> Option<&'static str> {
+fn lasting_data(design: &Design, volume: &Volume) -> Option<&'static str> {
+    // A `per_host` source starts empty too.
+    let is_copy = volume.filled_from.is_some_and(|source| !design.volumes[source].per_host);
     match volume.holds? {
         Holds::Checkpoint => Some("checkpoints"),
-        _ if volume.filled_from.is_some() => None,
+        _ if is_copy => None,
         Holds::Dataset => Some("a dataset"),
         Holds::Log => Some("logs"),
         Holds::Model | Holds::Image | Holds::Scratch => None,
@@ -74,7 +76,7 @@ pub(super) fn suggest_per_host(
     if design.short_lived_user(id).is_none() {
         return found.suggest(edit.noting("each pod then keeps a volume of its own"));
     }
-    if lasting_data(volume).is_some() {
+    if lasting_data(design, volume).is_some() {
         return found;
     }
 

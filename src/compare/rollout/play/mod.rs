@@ -5,6 +5,7 @@ mod apply;
 mod cluster;
 mod drains;
 mod servers;
+mod writing;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,12 +1,12 @@
 //! Reads from a bundle's objects how each server behaves in a drain and in an update.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::writing::{Volumes, Writing};
 use crate::k8s::manifests::bundled::Object;
 use crate::k8s::manifests::tree::Tree as _;
-use crate::k8s::manifests::writers::ALL_NODES;
 use crate::k8s::manifests::{selectors, templates};
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::folder::Folder;
@@ -30,12 +30,7 @@ pub(crate) struct Server {
     pub(super) skew: Option<usize>,
     pub(super) has_one_per_host: bool,
     pub(super) has_own_volumes: bool,
-    /// The PVCs that its pods mount.
-    pub claims: BTreeSet<String>,
-    /// Whether its new pod waits until every other writer of these PVCs is gone.
-    pub is_fenced: bool,
-    /// The labels that select its pods, as `kubectl --selector` takes them.
-    pub selector: String,
+    pub writing: Writing,
     pub update: Update,
     /// The `maxUnavailable` of a Deployment's update.
     pub(super) max_unavailable: Value,
@@ -119,6 +114,7 @@ fn labels(map: &Value) -> impl Iterator<Item = [&str; 2]> {
 
 impl Servers {
     pub fn of(objects: &[Object]) -> Self {
+        let volumes = Volumes::of(objects);
         let has_servers = |object: &&Object| {
             let path = BundlePath(&object.file);
             path.is_in(Folder::Workloads) || path.is_rendered()
@@ -131,7 +127,9 @@ impl Servers {
         let servers = objects.iter().filter(|object| KINDS.contains(&object.kind()));
         Self(
             servers
-                .filter_map(|object| Some((object.title(), Server::of(object, &neighbors)?)))
+                .filter_map(|object| {
+                    Some((object.title(), Server::of(object, &neighbors, &volumes)?))
+                })
                 .collect(),
         )
     }
@@ -142,7 +140,7 @@ impl Servers {
 }
 
 impl Server {
-    fn of<'a>(object: &'a Object, neighbors: &Neighbors<'a>) -> Option<Self> {
+    fn of<'a>(object: &'a Object, neighbors: &Neighbors<'a>, volumes: &Volumes) -> Option<Self> {
         let (spec, template) = (object.spec(), *templates::all(&*object.value).first()?);
         let (pod, pod_labels) = (&template["spec"], &template["metadata"]["labels"]);
 
@@ -156,8 +154,6 @@ impl Server {
         });
         let apart = &pod["affinity"]["podAntiAffinity"];
         let apart = &apart["requiredDuringSchedulingIgnoredDuringExecution"];
-        let claims = pod.find("volumes.*.persistentVolumeClaim.claimName");
-        let selector = Vec::from_iter(labels(pod_labels).map(|pair| pair.join("=")));
 
         Some(Self {
             replicas: minimum.is_none().then_some(fewest),
@@ -172,9 +168,7 @@ impl Server {
                     && selectors::selects(&term["labelSelector"], |key| pod_labels[key].as_str())
             }),
             has_own_volumes: spec["volumeClaimTemplates"].is_array(),
-            claims: claims.into_iter().map(|name| name.string().to_owned()).collect(),
-            is_fenced: apart.items().any(|term| term["topologyKey"] == ALL_NODES),
-            selector: selector.join(","),
+            writing: Writing::of(object, template, volumes),
             update: Update::of(object, fewest as usize),
             max_unavailable: spec["strategy"]["rollingUpdate"]["maxUnavailable"].clone(),
         })

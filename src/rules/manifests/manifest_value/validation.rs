@@ -247,6 +247,17 @@ pub const TERMS: &[Constraint] = &[
     },
     Constraint {
         kinds: PODS,
+        parts: "spec.*.*.volumeMounts.*",
+        field: "mountPropagation",
+        is_violated: |mount, _| {
+            matches!(mount.str("recursiveReadOnly"), "Enabled" | "IfPossible")
+                && !matches!(mount.str("mountPropagation"), "" | "None")
+        },
+        message: "sets `mountPropagation: {}` beside `recursiveReadOnly`",
+        help: "remove `mountPropagation`, or set `recursiveReadOnly: Disabled`",
+    },
+    Constraint {
+        kinds: PODS,
         parts: "spec.*.*.lifecycle.*.sleep",
         field: "seconds",
         is_violated: |sleep, pod| {
