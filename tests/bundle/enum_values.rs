@@ -49,7 +49,7 @@ const AGENTGATEWAY: (&str, &str) =
     ("gateway office {", "gateway office { controller = agentgateway, addresses = 192.168.1.200");
 const ALL_EXISTS: &str = "distribution = kubeadm, existing = [kubernetes, gpu_operator, \
     network_operator, node_feature_discovery, prometheus, scheduler, jobset, storage_drivers, \
-    namespaces, priority_classes]";
+    namespaces, priority_classes], extras = [network_policies, hardening, limits, tuning]";
 const DHCP: (&str, &str) =
     ("fabric = lab,", "fabric = lab, addresses = dhcp, domain = \"lab.example.com\",");
 

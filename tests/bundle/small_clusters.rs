@@ -64,7 +64,10 @@ pub const CASES: &[Case] = &[
     (
         "examples/workstations",
         "smb",
-        &[(LONGHORN, "smb { server = \"//192.168.1.5/home\", capacity = 4TB }")],
+        &[
+            (LONGHORN, "smb { server = \"//192.168.1.5/home\", capacity = 4TB }"),
+            ("storage disks", "@allow(unkept-mounts, \"it needs a password\")\nstorage disks"),
+        ],
     ),
     ("examples/workstations", "gigabit-switch", &[("existing = true", "leaf = switch_1g")]),
 ];

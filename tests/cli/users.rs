@@ -131,7 +131,7 @@ fn why_and_trace_follow_a_computed_name() {
 #[test]
 fn names_from_a_token_have_a_prefix() {
     let design = LAB.replace("login {}", "login { issuer = \"https://login.example.com\" }");
-    let design = design.replace("dns =", "distribution = k3s, dns =");
+    let design = design.replace("dns =", "distribution = k3s, pods { cni = cilium }, dns =");
     let design = format!("{design}queue staff {{ gpus = 1, groups = [\"system:masters\"] }}\n");
     let dir = lab(&design, "name,gpus\n");
     let c = aic::compile(

@@ -114,8 +114,9 @@ fn more_replicas_replace_no_pod() {
     let alone = edited(FULL, "gpus = 2 }", "gpus = 4 }").replace("server_2u", "server_4u");
     let mixed = alone.clone() + "workload big : inference { model = qwen3_8b, gpus = 4 }";
 
-    for design in [alone, mixed] {
-        for replicas in [1, 2, 4] {
+    // The limit that keeps packed replicas on two hosts changes after each power of two.
+    for (design, counts) in [(alone, [1, 2, 4]), (mixed, [3, 5, 6])] {
+        for replicas in counts {
             let [old, new] = [replicas, replicas + 1].map(|count| format!("replicas = {count}"));
             let scaled = after(&edited(&design, "replicas = 6", &old), &[[&old, &new]]);
             assert_eq!(scaled.worst(), Impact::None, "{}", text(&scaled, false));

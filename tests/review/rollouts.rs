@@ -308,8 +308,7 @@ fn changes() -> Vec<[StringMap; 2]> {
         (seed >> 33) as usize % count
     };
     while out.len() < wanted {
-        let design = DESIGN
-            .replace("kubeadm", ["kubeadm", "k3s", "rke2", "talos, dns = 10.10.0.2"][pick(4)]);
+        let design = on(["kubeadm", "k3s", "rke2", "talos, dns = 10.10.0.2"][pick(4)]);
         let mut text = design.clone();
         for _ in 0..=pick(3) {
             let (old, new) = EDITS[pick(EDITS.len())];
@@ -417,7 +416,7 @@ fn a_change_that_the_cluster_refuses_stops_the_rollout() {
     let local = DESIGN.to_owned()
         + "storage own : local_path
         volume v { storage = own, size = 10GB, access = read_write_once, namespaces = \"team\" }";
-    let k3s = DESIGN.replace("kubeadm", "k3s");
+    let k3s = on("k3s");
     for steps in [
         steps(&local, &[("size = 10GB, access", "size = 20GB, access")]),
         steps(DESIGN, &[("size = 1TB", "size = 500GB")]),
@@ -551,4 +550,12 @@ fn new_code_in_a_pools_script_has_no_impact_but_new_settings_do() {
         impact("hosts/training/lvm.sh", &lvm.replace("-eq ", "-eq 1")),
         aic::internal::compare::Impact::DataLoss
     );
+}
+
+fn on(distribution: &str) -> String {
+    let design = DESIGN.replace("kubeadm", distribution);
+    match distribution {
+        "k3s" => design.replace("storage files", "@allow(unkept-mounts, \"lab\")\nstorage files"),
+        _ => design,
+    }
 }

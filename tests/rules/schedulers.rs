@@ -25,8 +25,8 @@ fn codes(design: &str) -> Vec<String> {
 }
 
 fn gpu_quota(bundle: &Bundle, namespace: &str) -> Value {
-    let quota = bundle.find("ResourceQuota", Some(namespace), "gpus").unwrap();
-    quota["spec"]["hard"]["requests.nvidia.com/gpu"].clone()
+    let quota = bundle.find("ResourceQuota", Some(namespace), "gpus");
+    quota.map_or(Value::Null, |quota| quota["spec"]["hard"]["requests.nvidia.com/gpu"].clone())
 }
 
 fn has_membership(bundle: &Bundle, namespace: &str) -> bool {

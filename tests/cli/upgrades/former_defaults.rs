@@ -14,7 +14,10 @@ fn assert_changes_no_pod(project: &Project) {
     for change in diff["changes"].as_array().unwrap() {
         // An existing cluster's new host files describe what its hosts already had to have.
         let is_host_file = change["file"].as_str().unwrap().starts_with("hosts/");
-        assert!(change["impact"] == "none" || is_host_file, "{change}");
+        // The single writer of a volume gets the label of its fence, whatever the design says.
+        let mut fields = change["fields"].as_array().into_iter().flatten();
+        let is_writer = fields.any(|field| field["path"].as_str().unwrap().contains("/writes-"));
+        assert!(change["impact"] == "none" || is_host_file || is_writer, "{change}");
     }
     project.run("build", true);
 }
@@ -47,6 +50,10 @@ fn the_printed_edit_keeps_each_extra_of_an_existing_cluster() {
     let (_, edit) = said.split_once("to keep it, set `").unwrap();
     let (extras, _) = edit.split_once('`').unwrap();
     project.edit("cluster.aic", "cluster campus {", &format!("cluster campus {{ {extras},"));
+
+    // Members with Roles lose the ports of file servers.
+    let losses = project.accept(&project.run("build", false));
+    assert_eq!(losses, ["the internet access of queues", "the traffic out of namespace research"]);
     assert_changes_no_pod(&project);
 }
 
