@@ -2,64 +2,79 @@
 #![allow(clippy::disallowed_methods, reason = "this module reads the user's files")]
 
 use std::collections::BTreeSet;
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use crate::k8s::manifests::kustomize::{self, KUSTOMIZATIONS};
 use crate::k8s::manifests::yaml;
 use crate::support::base::compact::{IntoSet as _, set_of};
+use crate::support::base::limits::Kind;
+use crate::support::base::names::list_of;
 use crate::support::base::source::{CheckedFile, Selected};
 use crate::support::base::{FileId, parallel, text, workbook};
+use crate::support::disk;
 
 pub fn is_stdin(path: &Path) -> bool {
     path == Path::new("-") || path == Path::new("/dev/stdin")
 }
 
-/// Reads the named files, and the files in the named directories that `is_wanted` accepts. A file
-/// in a directory that is not text counts as empty.
-pub fn read(paths: &[PathBuf], is_wanted: fn(&Path) -> bool) -> Result<Vec<CheckedFile>, String> {
-    let found = find(paths, is_wanted)?;
-    parallel::each(&found, 64, |(path, selected)| file(path, *selected)).into_iter().collect()
+/// What a command reads.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Purpose {
+    /// The manifests of a project. Git's ignored files, vendored code and test fixtures are not.
+    Manifests,
+    /// Every file, because a tool's output can have any name.
+    Evidence,
 }
 
-/// The files that [`read`] reads.
-pub fn find(
-    paths: &[PathBuf],
-    is_wanted: fn(&Path) -> bool,
-) -> Result<Vec<(PathBuf, Selected)>, String> {
-    let mut found = Vec::new();
+impl Purpose {
+    fn wants(self, file: &Path) -> bool {
+        self == Self::Evidence || is_manifest(file)
+    }
+
+    fn limit(self) -> Kind {
+        match self {
+            Self::Manifests => Kind::Manifest,
+            Self::Evidence => Kind::Evidence,
+        }
+    }
+}
+
+/// Reads the files that [`find`] has found.
+pub fn read(found: &[(PathBuf, Selected)], purpose: Purpose) -> Result<Vec<CheckedFile>, String> {
+    let read = |(path, selected): &(PathBuf, Selected)| file(path, *selected, purpose);
+    parallel::each(found, 64, read).into_iter().collect()
+}
+
+/// The named files, and the files in the named directories. It names what it skips there.
+pub fn find(paths: &[PathBuf], purpose: Purpose) -> Result<Vec<(PathBuf, Selected)>, String> {
+    let (mut found, mut skipped) = (Vec::new(), Vec::new());
     for path in paths {
         if path.is_dir() {
-            let files = walk(path)?.into_iter().filter(|file| is_wanted(file));
-            found.extend(files.map(|file| (file, Selected::InDirectory)));
+            let walked = walk(path, purpose)?;
+            found.extend(walked.files.into_iter().map(|file| (file, Selected::InDirectory)));
+            skipped.extend(walked.skipped);
         } else {
             found.push((path.clone(), Selected::ByName));
         }
     }
     let mut seen = BTreeSet::new();
     found.retain(|(path, _)| seen.insert(name(path)));
+
+    let is_named = |skipped: &PathBuf| paths.iter().any(|path| name(path) == name(skipped));
+    skipped.retain(|path| !is_named(path));
+    if !skipped.is_empty() {
+        let names = Vec::from_iter(skipped.iter().map(|path| name(path)));
+        eprintln!("note: skipped {}; to read one, name it", list_of(&names, "and"));
+    }
     Ok(found)
 }
 
-pub fn file(path: &Path, selected: Selected) -> Result<CheckedFile, String> {
-    Ok(CheckedFile { name: name(path), text: contents(path, selected)?.into(), selected })
+pub fn file(path: &Path, selected: Selected, purpose: Purpose) -> Result<CheckedFile, String> {
+    Ok(CheckedFile { name: name(path), text: contents(path, purpose)?.into(), selected })
 }
 
-pub fn contents(path: &Path, selected: Selected) -> Result<String, String> {
-    let text = match is_stdin(path) {
-        true => stdin()?,
-        false if selected == Selected::ByName => crate::support::disk::read(path)?,
-        false => {
-            let bytes = crate::support::disk::read_bytes(path)
-                .map_err(|e| format!("{}: {e}", path.display()))?;
-            let decoded = text::decode_file(&path.to_string_lossy(), &bytes);
-            decoded.map(|(text, _)| text).unwrap_or_default()
-        }
-    };
-    if u32::try_from(text.len()).is_err() {
-        return Err(format!("{} exceeds the limit of 4 GiB", path.display()));
-    }
-    Ok(text)
+pub fn contents(path: &Path, purpose: Purpose) -> Result<String, String> {
+    if is_stdin(path) { stdin(purpose.limit()) } else { disk::read_as(path, purpose.limit()) }
 }
 
 /// One note for each workbook with sheets that none of the files selects.
@@ -72,7 +87,7 @@ pub fn skipped_sheets(files: &[CheckedFile]) -> Vec<String> {
         }
 
         let mut sheets =
-            workbook::sheets(&crate::support::disk::read_bytes(path.as_ref()).unwrap_or_default());
+            workbook::sheets(&disk::read_bytes(path.as_ref(), Kind::Table).unwrap_or_default());
         if selected.contains(&(path, None)) && !sheets.is_empty() {
             sheets.remove(0);
         }
@@ -96,9 +111,8 @@ pub fn name(path: &Path) -> String {
     }
 }
 
-fn stdin() -> Result<String, String> {
-    let mut bytes = Vec::new();
-    std::io::stdin().read_to_end(&mut bytes).map_err(|error| format!("standard input: {error}"))?;
+fn stdin(kind: Kind) -> Result<String, String> {
+    let bytes = disk::read_standard_input(kind)?;
     let (text, _) = text::decode(&bytes).map_err(|error| format!("standard input: {error}"))?;
     match text.trim().is_empty() {
         true => Err("standard input is empty; check the command before the pipe".into()),
@@ -106,31 +120,93 @@ fn stdin() -> Result<String, String> {
     }
 }
 
-/// The files below a directory, in order. Skips hidden files, files that `.gitignore` lists, and
-/// nested bundles, vendored code and test fixtures.
-pub fn walk(directory: &Path) -> Result<Vec<PathBuf>, String> {
-    let is_bundle =
-        |path: &Path| path.join("plan.json").is_file() && path.join("README.md").is_file();
+/// The contents of a directory, in order.
+#[derive(Default)]
+pub struct Walked {
+    pub files: Vec<PathBuf>,
+    /// The outermost directories and the files that could have had wanted contents.
+    pub skipped: Vec<PathBuf>,
+}
+
+/// Leaves out hidden files, nested bundles, archives and images, and what [`Purpose`] excludes.
+pub fn walk(directory: &Path, purpose: Purpose) -> Result<Walked, String> {
+    let is_project = purpose == Purpose::Manifests;
+    if is_project {
+        let absolute = std::path::absolute(directory).unwrap_or_default();
+        absolute.ancestors().try_for_each(check_ignore_files)?;
+    }
 
     let mut walker = ignore::WalkBuilder::new(directory);
+    walker.standard_filters(is_project).hidden(true);
     walker.require_git(false).git_global(false).sort_by_file_name(Ord::cmp);
     walker.filter_entry(move |entry| {
         if !entry.file_type().is_some_and(|kind| kind.is_dir()) {
             return true;
         }
 
-        let skipped = ["vendor", "node_modules", "testdata"];
-        !is_bundle(entry.path()) && !skipped.iter().any(|name| entry.file_name() == *name)
+        let foreign = ["vendor", "node_modules", "testdata"];
+        let is_foreign = is_project && foreign.iter().any(|name| entry.file_name() == *name);
+        let is_unreadable = is_project && check_ignore_files(entry.path()).is_err();
+        !is_foreign && !is_unreadable && !is_bundle(entry.path())
     });
 
-    let mut files = Vec::new();
+    let mut walked = Walked::default();
+    let (mut entered, mut visited) = (Vec::new(), BTreeSet::new());
     for entry in walker.build() {
         let entry = entry.map_err(|error| error.to_string())?;
-        if entry.file_type().is_some_and(|kind| kind.is_file()) || entry.path().is_file() {
-            files.push(entry.into_path());
+        let is_entered = entry.depth() == 0 || entry.file_type().is_some_and(|it| it.is_dir());
+        let path = entry.into_path();
+
+        if is_entered {
+            entered.push(path.clone());
+        } else if purpose.wants(&path) && path.is_file() && !is_binary(&path) {
+            walked.files.push(path.clone());
+        } else {
+            continue;
+        }
+        visited.insert(path);
+    }
+
+    for entry in entered.iter().flat_map(std::fs::read_dir).flatten().flatten() {
+        let path = entry.path();
+        if !visited.contains(&path) && may_have_inputs(&path, purpose) {
+            walked.skipped.push(path);
         }
     }
-    Ok(files)
+    walked.skipped.sort();
+    Ok(walked)
+}
+
+/// The walker reads these files without a limit.
+fn check_ignore_files(directory: &Path) -> Result<(), String> {
+    for file in [".gitignore", ".ignore"].map(|name| directory.join(name)) {
+        if file.metadata().is_ok_and(|metadata| metadata.len() > Kind::Patterns.bytes()) {
+            return Err(format!("{}: {}", file.display(), Kind::Patterns.refusal()));
+        }
+    }
+    Ok(())
+}
+
+/// What Git and aic themselves have written is no input.
+fn may_have_inputs(path: &Path, purpose: Purpose) -> bool {
+    if path.is_dir() { !path.ends_with(".git") && !is_bundle(path) } else { purpose.wants(path) }
+}
+
+fn is_bundle(path: &Path) -> bool {
+    path.join("plan.json").is_file() && path.join("README.md").is_file()
+}
+
+/// Every other file is read, so that a log with one wrong byte is refused instead of ignored.
+fn is_binary(file: &Path) -> bool {
+    const EXTENSIONS: [&str; 20] = [
+        "7z", "bin", "bz2", "docx", "gif", "gz", "iso", "jpeg", "jpg", "ods", "pcap", "pdf", "png",
+        "pptx", "tar", "tgz", "xls", "xz", "zip", "zst",
+    ];
+    let extension = file.extension().unwrap_or_default();
+    // Excel creates such a file beside an open workbook.
+    let is_owner_file =
+        file.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"~$"));
+    is_owner_file || EXTENSIONS.iter().any(|known| extension.eq_ignore_ascii_case(known))
 }
 
 pub fn is_manifest(file: &Path) -> bool {
@@ -150,7 +226,7 @@ pub fn add_kustomizations(files: &mut Vec<CheckedFile>) -> Result<(), String> {
     let added: Vec<PathBuf> =
         candidates.filter(|path| !known.contains(path.as_path()) && path.is_file()).collect();
     for path in added {
-        files.push(file(&path, Selected::AsContext)?);
+        files.push(file(&path, Selected::AsContext, Purpose::Manifests)?);
     }
 
     add_references(files)
@@ -176,7 +252,7 @@ fn add_references(files: &mut Vec<CheckedFile>) -> Result<(), String> {
             }
 
             let added = match kustomize::is_kustomization(&name) {
-                true => file(Path::new(&name), Selected::AsContext)?,
+                true => file(Path::new(&name), Selected::AsContext, Purpose::Manifests)?,
                 false => CheckedFile { name, text: "".into(), selected: Selected::AsContext },
             };
             open.push(added.clone());

@@ -7,9 +7,10 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Mutex;
 
-use tempfile::NamedTempFile;
+use tempfile::{NamedTempFile, TempPath};
 
 use crate::support::base::Sources;
+use crate::support::base::limits::Kind;
 use crate::support::base::text::{self, Form};
 use crate::support::base::workbook;
 
@@ -29,19 +30,59 @@ pub(crate) fn is_input(path: &Path) -> bool {
     INPUTS.lock().is_ok_and(|inputs| inputs.contains(&real))
 }
 
-pub(crate) fn read_bytes(path: &Path) -> io::Result<Vec<u8>> {
+pub(crate) fn read_bytes(path: &Path, kind: Kind) -> io::Result<Vec<u8>> {
     note_input(path);
-    std::fs::read(path)
+    peek_whole(path, kind)
 }
 
-/// Reads and decodes a text file.
+/// Like [`read_bytes`], but the file does not become an input.
+pub(crate) fn peek_whole(path: &Path, kind: Kind) -> io::Result<Vec<u8>> {
+    let file = std::fs::File::open(path)?;
+    let length = file.metadata()?.len();
+
+    let is_in_bundle = || path.ancestors().skip(1).any(|dir| dir.join(".aic-files").is_file());
+    let kind = if length > kind.bytes() && kind != Kind::Design && is_in_bundle() {
+        Kind::Bundle
+    } else {
+        kind
+    };
+    if length > kind.bytes() {
+        return Err(io::Error::other(kind.refusal()));
+    }
+    read_limited(file, length, kind)
+}
+
+/// Standard input has no length. A buffer that doubles would need twice the limit.
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) fn read_standard_input(kind: Kind) -> Result<Vec<u8>, String> {
+    let bytes = read_limited(io::stdin(), kind.bytes() + 1, kind);
+    let mut bytes = bytes.map_err(|error| format!("standard input: {error}"))?;
+    bytes.shrink_to_fit();
+    Ok(bytes)
+}
+
+/// A pipe or a device has no length, so the limit also applies during the reading.
+fn read_limited(from: impl io::Read, capacity: u64, kind: Kind) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::with_capacity(capacity as usize);
+    from.take(kind.bytes() + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > kind.bytes() {
+        return Err(io::Error::other(kind.refusal()));
+    }
+    Ok(bytes)
+}
+
+/// Reads and decodes a text file, whose name gives its limit.
 ///
 /// # Errors
-/// Fails if the file cannot be read or decoded. The message starts with the path.
+/// Fails if the file cannot be read or decoded, or is too long. The message starts with the path.
 pub fn read(path: &Path) -> Result<String, String> {
+    read_as(path, Kind::of(workbook::split(&path.to_string_lossy()).0))
+}
+
+pub(crate) fn read_as(path: &Path, kind: Kind) -> Result<String, String> {
     let with_path = |reason: String| format!("{}: {reason}", path.display());
     let file = path.to_str().map_or(path, |name| Path::new(workbook::split(name).0));
-    let bytes = read_bytes(file).map_err(|e| with_path(e.to_string()))?;
+    let bytes = read_bytes(file, kind).map_err(|e| with_path(e.to_string()))?;
     text::decode_file(&path.to_string_lossy(), &bytes).map(|(text, _)| text).map_err(with_path)
 }
 
@@ -70,21 +111,28 @@ pub fn replace(path: &Path, text: &str) -> Result<(), String> {
         std::fs::create_dir_all(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
     }
 
-    let form = form_of(&target);
-    let mode = std::fs::metadata(&target).ok().map(|old| old.permissions());
-    exchange(&target, |file| {
-        if let Some(mode) = mode {
-            file.set_permissions(mode)?;
-        }
-        file.write_all(&form.encode(text))?;
-        file.sync_all()
-    })
-    .map_err(|e| format!("{}: {e}", path.display()))
+    let persist = |staged: TempPath| Ok(staged.persist(&target)?);
+    prepare(&target, text).and_then(persist).map_err(|error| path_error(path, &error))
+}
+
+/// Writes the next version of a file beside it, with the file's mode and line endings.
+pub(crate) fn prepare(target: &Path, text: &str) -> io::Result<TempPath> {
+    let mut file = create_temporary(target)?;
+    if let Ok(old) = std::fs::metadata(target) {
+        file.as_file().set_permissions(old.permissions())?;
+    }
+    file.as_file_mut().write_all(&form_of(target).encode(text))?;
+    file.as_file().sync_all()?;
+    Ok(file.into_temp_path())
+}
+
+pub(crate) fn path_error(path: &Path, error: &io::Error) -> String {
+    format!("{}: {error}", path.display())
 }
 
 /// The form of a file, or the default for a new file.
 fn form_of(path: &Path) -> Form {
-    let old = std::fs::read(path)
+    let old = peek_whole(path, Kind::of(&path.to_string_lossy()))
         .ok()
         .and_then(|bytes| text::decode_file(&path.to_string_lossy(), &bytes).ok());
     old.map(|(_, form)| form).unwrap_or_default()
@@ -133,10 +181,11 @@ impl Disk {
         let decode = |bytes: Vec<u8>| {
             text::decode_file(path, &bytes).map_err(|why| format!("{path}: {why}"))
         };
-        Some(self.read_bytes(path, u64::MAX)?.and_then(decode).map(|(text, _)| text))
+        Some(self.read_bytes(path, None)?.and_then(decode).map(|(text, _)| text))
     }
 
-    fn read_bytes(&self, path: &str, limit: u64) -> Option<Result<Vec<u8>, String>> {
+    /// With `start`, only that many bytes are read, of a file of any length.
+    fn read_bytes(&self, path: &str, start: Option<u64>) -> Option<Result<Vec<u8>, String>> {
         let relative = Path::new(path);
         if relative.components().any(|c| !matches!(c, Component::Normal(_))) {
             return None;
@@ -149,7 +198,12 @@ impl Disk {
                 resolved.display()
             )));
         }
-        Some(read_start(&file, limit).map_err(|reason| format!("{path}: {reason}")))
+
+        let bytes = match start {
+            Some(limit) => read_start(&file, limit),
+            None => read_bytes(&file, Kind::of(workbook::split(path).0)),
+        };
+        Some(bytes.map_err(|reason| format!("{path}: {reason}")))
     }
 
     /// The directory that symlinks must stay within: the Git repository, or else the project.
@@ -164,7 +218,7 @@ impl Disk {
 
 impl Sources for Disk {
     fn bytes(&self, path: &str, limit: u64) -> Option<Vec<u8>> {
-        self.read_bytes(path, limit)?.ok()
+        self.read_bytes(path, (limit < u64::MAX).then_some(limit))?.ok()
     }
 
     fn list(&self, directory: &str) -> Vec<String> {

@@ -174,7 +174,7 @@ pub fn is_known(diagnostic: &Diagnostic, old: &LoadedSide) -> bool {
 
 /// Reports drift between the design and a running cluster.
 fn diff_live(dump: &Path, arguments: &Arguments, common: &CompileArgs) -> Result<i32, String> {
-    let text = crate::support::disk::read(dump)?;
+    let text = crate::support::disk::read_as(dump, crate::support::base::limits::Kind::Evidence)?;
     let designs = arguments.sides.designs(common)?;
     arguments.sides.annotate(Vec::new(), &[], common)?;
     let mut code = i32::from(designs.iter().any(Option::is_none));

@@ -1,7 +1,7 @@
 //! `aic eval`: prints the value of an expression, such as `training.gpus`, in a design and its
 //! plan. The expression is an argument, a line of standard input, or typed at a prompt.
 
-use std::io::{BufRead as _, IsTerminal as _};
+use std::io::{BufRead as _, IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -16,6 +16,7 @@ use crate::generate::Compilation;
 use crate::generate::project::Target;
 use crate::language::lang::choices::CURSOR;
 use crate::language::syntax::is_word_char;
+use crate::support::base::limits::Kind;
 use crate::support::base::{Diagnostic, Severity};
 
 #[derive(Args)]
@@ -43,8 +44,18 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
 /// Evaluates each line of standard input and returns the highest exit code.
 fn eval_stdin(target: &Target, common: &CompileArgs) -> Result<i32, String> {
     let mut code = 0;
-    for line in std::io::stdin().lock().lines() {
-        let line = line.map_err(|e| format!("cannot read standard input: {e}"))?;
+    // Each answer precedes the reading of the next line, so that a program can converse.
+    loop {
+        let mut line = String::new();
+        let read = std::io::stdin().lock().take(Kind::Design.bytes() + 1).read_line(&mut line);
+        match read.map_err(|error| format!("cannot read standard input: {error}"))? as u64 {
+            0 => break,
+            length if length > Kind::Design.bytes() => {
+                return Err(format!("a line of standard input {}", Kind::Design.refusal()));
+            }
+            _ => {}
+        }
+
         if !line.trim().is_empty() {
             code = code.max(evaluate(target, common, line.trim())?);
         }

@@ -25,7 +25,8 @@ pub struct Arguments {
 /// Runs the command.
 pub fn run(Arguments { paths, out }: &Arguments) -> Result<i32, String> {
     let mut sources = SourceMap::default();
-    let files = inputs::read(paths, |_| true)?;
+    let found = inputs::find(paths, inputs::Purpose::Evidence)?;
+    let files = inputs::read(&found, inputs::Purpose::Evidence)?;
     let mut skipped = inputs::skipped_sheets(&files);
     let ids: Vec<_> = files.into_iter().map(|file| sources.add(file.name, file.text)).collect();
     let observed = Observed::read(&sources, &ids);

@@ -11,7 +11,7 @@ const IGNORED: &str =
 
 /// Whether Git still ignores the bundle, as in a new project.
 pub(super) fn ignores_bundle(root: &Path) -> bool {
-    let text = std::fs::read_to_string(root.join(".gitignore")).unwrap_or_default();
+    let text = crate::support::disk::read(&root.join(".gitignore")).unwrap_or_default();
     text.lines().any(|line| line == "/build/")
 }
 

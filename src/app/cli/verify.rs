@@ -19,7 +19,6 @@ use crate::rules::pipeline::Stage;
 use crate::support::base::Severity;
 use crate::support::base::compact::{IntoMap as _, Order as _, set_of};
 use crate::support::base::names::{count_of, device, some_of};
-use crate::support::base::source::Selected;
 use crate::support::base::{FileId, SourceMap, parallel, sheet};
 
 #[derive(Args)]
@@ -120,12 +119,12 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
 
 /// The evidence of a large cluster has more text than should be in memory at once. A regular file
 /// is therefore dropped after it is parsed, and read again if a finding cites it.
-struct Files(BTreeMap<FileId, (PathBuf, Selected)>);
+struct Files(BTreeMap<FileId, PathBuf>);
 
 impl Files {
     fn new(c: &mut Compilation, paths: &[PathBuf]) -> Result<Self, String> {
-        let found = inputs::find(paths, |_| true)?.into_iter();
-        Ok(Self(found.map(|file| (c.sources.add(inputs::name(&file.0), ""), file)).into_map()))
+        let found = inputs::find(paths, inputs::Purpose::Evidence)?.into_iter();
+        Ok(Self(found.map(|(path, _)| (c.sources.add(inputs::name(&path), ""), path)).into_map()))
     }
 
     fn read(&self, c: &mut Compilation) -> Result<Observed, String> {
@@ -134,12 +133,11 @@ impl Files {
             (metadata.is_file() && !inputs::is_stdin(path)).then_some(metadata.len())
         };
 
-        let all = Vec::from_iter(self.0.iter().map(|(id, file)| (*id, size(&file.0))));
+        let all = Vec::from_iter(self.0.iter().map(|(id, path)| (*id, size(path))));
         let bar = Mutex::new(progress::Bar::new("reading evidence", all.len()));
         let read = |sources: &SourceMap, files: Vec<&(FileId, Option<u64>)>| {
             let parts = parallel::each(&files, 2, |(id, size)| {
-                let (path, selected) = &self.0[id];
-                let text = inputs::contents(path, *selected)?;
+                let text = inputs::contents(&self.0[id], inputs::Purpose::Evidence)?;
                 let part = Observed::read_briefly(*id, &sources.get(*id).name, &text);
                 if let Ok(mut bar) = bar.lock() {
                     bar.advance(1);
@@ -184,10 +182,10 @@ impl Files {
 
     fn load_cited(&mut self, c: &mut Compilation, result: &Verification) -> Result<(), String> {
         for id in result.diagnostics.iter().flat_map(|d| &d.labels).map(|label| label.span.file) {
-            if let Some((path, selected)) = self.0.remove(&id)
+            if let Some(path) = self.0.remove(&id)
                 && c.sources.get(id).text.is_empty()
             {
-                c.sources.fill(id, inputs::contents(&path, selected)?.into());
+                c.sources.fill(id, inputs::contents(&path, inputs::Purpose::Evidence)?.into());
             }
         }
         Ok(())
@@ -214,7 +212,9 @@ fn no_evidence(c: &Compilation, observed: &Observed) -> String {
 fn options(arguments: &Arguments, c: &Compilation) -> Result<Options, String> {
     let mut options = Options { complete: arguments.complete, ..Options::default() };
     if let Some(file) = &arguments.map {
-        for row in sheet::rows(FileId(0), &crate::support::disk::read(file)?).iter() {
+        let text = crate::support::disk::read(file)?;
+        sheet::check_size(&text).map_err(|reason| format!("{} {reason}", file.display()))?;
+        for row in sheet::rows(FileId(0), &text).iter() {
             if let (Some(from), Some(to)) = (row.get(0), row.get(1)) {
                 options.names.push((from.text.clone(), to.text.clone()));
             }

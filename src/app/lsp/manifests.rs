@@ -35,8 +35,8 @@ impl Server {
         let mut checked = Vec::new();
         for (root, mut files) in files {
             if plain.contains(&&root) {
-                let all = inputs::walk(&root).unwrap_or_default();
-                files.extend(all.into_iter().filter(|file| inputs::is_manifest(file)));
+                let all = inputs::walk(&root, inputs::Purpose::Manifests).unwrap_or_default();
+                files.extend(all.files);
             }
             files.retain(|file| !self.has_owner(file));
             if !files.is_empty() {

@@ -172,6 +172,9 @@ pub fn entry(root: &Path, file: &Path) -> Result<String, String> {
 impl Target {
     /// The same site under the aic.toml of another revision.
     pub fn as_of(&self, revision: &dyn Sources) -> Result<Self, String> {
+        if let Some(reason) = revision.fault("aic.toml") {
+            return Err(reason);
+        }
         let project = ProjectFile::parse(&revision.read("aic.toml").unwrap_or_default())?;
         project.target(
             &self.disk.root,

@@ -374,9 +374,9 @@ fn read_files(workload: &mut Workload, r: &Reader<'_, '_>) {
                 workload.file_contents.push("".into());
             }
             Err(missing) => r.lang.error(
-                crate::support::base::Diagnostic::error("AIC1022", missing.why)
+                crate::support::base::Diagnostic::error("AIC1022", missing.why.clone())
                     .at(workload.at.field("files"), "listed here")
-                    .help("use a path relative to the project root"),
+                    .help(missing.help()),
             ),
         }
     }

@@ -59,14 +59,13 @@ impl Lang<'_> {
         let (file, text) = match self.include(&with_sheet) {
             Ok(found) => found,
             Err(missing) => {
-                return self.poison(error(
-                    missing.why,
-                    at,
-                    "use a path relative to the project root",
-                ));
+                return self.poison(error(missing.why.clone(), at, missing.help()));
             }
         };
         let whole = |start: usize| Span { file, start: start as u32, end: start as u32 };
+        if let Err(reason) = sheet::check_size(&text) {
+            return self.poison(error(format!("{path} {reason}"), at, "split the table"));
+        }
         if let Some(quote) = sheet::unclosed_quote(&text) {
             return self.poison(error("this quote is not closed".into(), whole(quote), "close it"));
         }

@@ -33,7 +33,7 @@ const MAX_CHAIN: usize = 1000;
 const MAX_ITEMS: usize = 250_000;
 /// Maximum file size in bytes. Real designs are smaller, and any file of this size is parsed within
 /// a second.
-pub const LONGEST_FILE: usize = 4 << 20;
+pub const LONGEST_FILE: usize = crate::support::base::limits::Kind::Design.bytes() as usize;
 
 /// Parses one file.
 pub fn parse(file: FileId, text: &str) -> (ast::File, Vec<Diagnostic>) {

@@ -35,9 +35,10 @@ impl Files<'_, '_> {
     }
 
     pub fn yaml(&self, path: &str, at: Span) -> Result<Value> {
-        let (file, text) = self.lang.include(path.trim_start_matches("./")).map_err(|missing| {
-            self.error(at, missing.why, "use a path relative to the project root")
-        })?;
+        let (file, text) = self
+            .lang
+            .include(path.trim_start_matches("./"))
+            .map_err(|missing| self.error(at, missing.why.clone(), missing.help()))?;
         parse(file, &text).map_err(|(span, reason)| {
             Box::new(
                 self.error(

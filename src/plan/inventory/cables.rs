@@ -328,8 +328,19 @@ impl Layout {
             columns::check_formulas(std::slice::from_ref(row), &[column])?;
         }
 
-        let [Some(a), Some(b)] = self.sides.each_ref().map(|side| side.end(row)) else {
-            return Ok(None);
+        let has_both_ports = row.get(a.port).is_some() && row.get(b.port).is_some();
+        let [a, b] = match self.sides.each_ref().map(|side| side.end(row)) {
+            [Some(a), Some(b)] => [a, b],
+            [first, second] if has_both_ports => {
+                let devices = if first.or(second).is_some() { "one device" } else { "no device" };
+                let help = "write the device's name in each of its rows, or clear the port's cell";
+                return Err(RowFault::new(
+                    row.at,
+                    format!("this cable has two ports but {devices}"),
+                    help,
+                ));
+            }
+            _ => return Ok(None),
         };
         if self.sides.iter().any(|side| side.has_kind(row, &["frontport", "rearport"])) {
             let help = "use one row from device port to device port, because the list does not \

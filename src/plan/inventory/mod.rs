@@ -153,9 +153,9 @@ fn open<'a>(
     }
     let (id, text) = include(path).map_err(|missing| {
         let help = if missing.absent {
-            "use a path relative to the project root"
+            missing.help()
         } else {
-            "save the file as CSV UTF-8"
+            "save the file as CSV UTF-8, and split it if it is too large"
         };
         RowFault::new(named_at, missing.why, help)
     })?;
@@ -165,11 +165,14 @@ fn open<'a>(
 impl File<'_> {
     /// Parses the file as a table. No cell is shown in diagnostics until [`File::show`] is called.
     fn rows(&self) -> Result<Vec<Row>, RowFault> {
+        sheet::check_size(&self.text).map_err(|reason| self.too_large(reason))?;
         self.first_rows(usize::MAX)
     }
 
     fn first_rows(&self, limit: usize) -> Result<Vec<Row>, RowFault> {
         self.show(Vec::new());
+        sheet::check_rows(&self.text).map_err(|reason| self.too_large(reason))?;
+
         let Some(start) = sheet::unclosed_quote(&self.text).map(|start| start as u32) else {
             return Ok(sheet::first_rows(self.id, &self.text, limit));
         };
@@ -178,6 +181,10 @@ impl File<'_> {
             sheet::UNCLOSED_QUOTE.to_owned(),
             sheet::CLOSE_QUOTE,
         ))
+    }
+
+    fn too_large(&self, reason: &str) -> RowFault {
+        RowFault::new(self.named_at, format!("{} {reason}", self.path), "split the table")
     }
 
     fn show(&self, cells: Vec<Span>) {

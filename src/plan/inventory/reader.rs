@@ -10,7 +10,7 @@ use super::columns::{self, Column, HEADER_SEARCH_ROWS, HOST_COLUMNS};
 use super::{File, ansible};
 use crate::language::design::{Design, NetworkId, RowFault};
 use crate::support::base::compact::IntoMap as _;
-use crate::support::base::sheet::{self, Cell, Row};
+use crate::support::base::sheet::{self, Cell, Place, Row, RowReader};
 use crate::support::base::{FileId, Span};
 
 /// A parsed inventory.
@@ -189,7 +189,7 @@ pub fn without_secrets(mut text: String) -> String {
     if !is_secret(&text) {
         return text;
     }
-    let mut spans = secret_cells(&sheet::rows(FileId(0), &text));
+    let mut spans = secret_cells(&text);
     spans.extend(ansible::values(&text).filter(|(name, _)| is_secret(name)).map(|(_, at)| at));
     for Span { start, end, .. } in spans {
         text.replace_range(start as usize..end as usize, &"*".repeat((end - start) as usize));
@@ -204,15 +204,28 @@ fn is_secret(name: &str) -> bool {
     MARKER.is_match(name)
 }
 
-fn secret_cells(rows: &[Row]) -> Vec<Span> {
+/// It stores no rows, because the size of the table has not been checked yet.
+fn secret_cells(text: &str) -> Vec<Span> {
     let is_name = |key: &String| {
         HOST_COLUMNS.iter().any(|(.., names)| names.split(' ').any(|name| name == key))
     };
-    let Some(head) = rows.iter().position(|row| row.keys().iter().any(is_name)) else {
-        return Vec::new();
+
+    let mut rows = RowReader::new(Place::new(FileId(0), text), sheet::delimiter(text));
+    let header = loop {
+        match rows.next_row() {
+            Some(row) if row.keys().iter().any(is_name) => break row.clone(),
+            Some(_) => {}
+            None => return Vec::new(),
+        }
     };
-    let cells = rows[head + 1..].iter().flat_map(|row| row.cells.iter().zip(&rows[head].cells));
-    cells.filter(|(_, column)| is_secret(&column.text)).map(|(cell, _)| cell.at).collect()
+
+    let has_secrets = Vec::from_iter(header.cells.iter().map(|column| is_secret(&column.text)));
+    let mut spans = Vec::new();
+    while let Some(row) = rows.next_row() {
+        let cells = row.cells.iter().zip(&has_secrets);
+        spans.extend(cells.filter(|(_, is_secret)| **is_secret).map(|(cell, _)| cell.at));
+    }
+    spans
 }
 
 /// Parses an IP address, without its prefix length.

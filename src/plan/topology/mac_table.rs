@@ -29,6 +29,7 @@ impl<'a> MacTable<'a> {
                 sheet::UNCLOSED_QUOTE
             ));
         }
+        sheet::check_size(text).map_err(|reason| format!("the table {reason}"))?;
         let mut rows = sheet::rows(FileId(0), text);
         let header = rows.iter().position(|row| row.keys().iter().any(|key| key == COLUMNS[0]));
         rows.drain(..header.unwrap_or(0));

@@ -10,6 +10,7 @@ pub(crate) mod exact;
 pub(crate) mod folder;
 pub(crate) mod image;
 pub(crate) mod k8s_quantity;
+pub(crate) mod limits;
 pub mod names;
 pub mod parallel;
 pub(crate) mod patterns;

@@ -1,6 +1,9 @@
 //! Parses tables exported by spreadsheets and other tools. Accepts various delimiters, titles above
 //! the header, empty rows and padded cells. Each cell records its span.
 
+use super::limits::{
+    LONGEST_ROW, MOST_CELLS, MOST_ROWS, TOO_LONG_ROW, TOO_MANY_CELLS, TOO_MANY_ROWS,
+};
 use super::{FileId, Span};
 
 /// A table cell.
@@ -53,6 +56,28 @@ pub fn key(name: &str) -> String {
 /// Whether a cell has the label of a spreadsheet's summary row.
 pub(crate) fn is_total(label: &str) -> bool {
     ["total", "totals", "sum", "summe", "合计", "总计"].contains(&&*key(label))
+}
+
+/// Fails if a table has too many cells to store them. It counts every possible delimiter.
+pub(crate) fn check_size(text: &str) -> Result<(), &'static str> {
+    let mut ends = text.bytes().filter(|byte| b",;\t|\n".contains(byte));
+    if ends.nth(MOST_CELLS).is_some() { Err(TOO_MANY_CELLS) } else { Ok(()) }
+}
+
+/// The limits of a table that is read row by row.
+pub(crate) fn check_rows(text: &str) -> Result<(), &'static str> {
+    let mut start = 0;
+    for (number, end) in memchr::memchr_iter(b'\n', text.as_bytes()).chain([text.len()]).enumerate()
+    {
+        if number > MOST_ROWS {
+            return Err(TOO_MANY_ROWS);
+        }
+        if end - start > LONGEST_ROW {
+            return Err(TOO_LONG_ROW);
+        }
+        start = end;
+    }
+    Ok(())
 }
 
 /// Parses all rows of a table, including the header.

@@ -203,6 +203,12 @@ pub struct Missing {
     pub absent: bool,
 }
 
+impl Missing {
+    pub(crate) fn help(&self) -> &'static str {
+        if self.absent { "use a path relative to the project root" } else { "correct that file" }
+    }
+}
+
 /// Provides source files from disk, editor buffers or a test. Paths are relative to the project
 /// root and use `/`.
 ///

@@ -35,8 +35,19 @@ pub(crate) fn decode_file(path: &str, bytes: &[u8]) -> Result<(String, Form), St
     let (file, sheet) = super::workbook::split(path);
     match &*file.rsplit('.').next().unwrap_or_default().to_lowercase() {
         "xlsx" => decode(&super::workbook::to_csv(bytes, sheet)?),
-        "csv" | "tsv" => decode(bytes).map_err(|why| format!("{why} or .xlsx")),
+        "csv" | "tsv" => decode_without_nul(bytes).map_err(|why| format!("{why} or .xlsx")),
+        "yaml" | "yml" | "json" => decode_without_nul(bytes),
         _ => decode(bytes),
+    }
+}
+
+/// ASCII text in a wider encoding is valid UTF-8, with a NUL character beside each letter.
+fn decode_without_nul(bytes: &[u8]) -> Result<(String, Form), String> {
+    let (text, form) = decode(bytes)?;
+    if text.contains('\0') {
+        Err("has NUL characters; save it as UTF-8".into())
+    } else {
+        Ok((text, form))
     }
 }
 

@@ -7,7 +7,7 @@ use super::roots::{self, Root};
 use super::{Arguments, MAX_SHOWN, counts, exit_code};
 use crate::app::cli::options::{check, levels, options, single_target};
 use crate::app::cli::print_line;
-use crate::app::inputs::{self, add_kustomizations, is_manifest};
+use crate::app::inputs::{self, Purpose, add_kustomizations, is_manifest};
 use crate::generate::Compilation;
 use crate::generate::check::{
     check_for,
@@ -31,7 +31,7 @@ use crate::support::versions;
 pub fn is_input(path: &Path) -> bool {
     let is_only_design = || {
         ["cluster.aic", "aic.toml"].iter().any(|name| path.join(name).is_file())
-            && inputs::walk(path).is_ok_and(|files| !files.iter().any(|file| is_manifest(file)))
+            && inputs::walk(path, Purpose::Manifests).is_ok_and(|walked| walked.files.is_empty())
     };
     let is_file = inputs::is_stdin(path) || is_manifest(path) || path.starts_with("/dev/fd");
     is_file || path.is_dir() && !is_only_design()
@@ -48,10 +48,13 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
             design.display()
         ));
     }
-    let mut files = inputs::read(&arguments.paths, is_manifest)?;
+    let mut found = inputs::find(&arguments.paths, Purpose::Manifests)?;
     let here = std::env::current_dir().unwrap_or_default();
     let settings = project::for_manifests(&here)?;
-    files.retain(|file| file.selected == Selected::ByName || !settings.excludes(&file.name));
+    found.retain(|(path, selected)| {
+        *selected == Selected::ByName || !settings.excludes(&inputs::name(path))
+    });
+    let mut files = inputs::read(&found, Purpose::Manifests)?;
     let label = match &arguments.paths[..] {
         _ if files.is_empty() => return Err(no_files(&arguments.paths)),
         [path] if path.is_dir() => path.display().to_string(),

@@ -72,7 +72,11 @@ fn committed_archive(path: &str, repository: &Path) -> Result<String, String> {
 
     // A ZIP file has its names in plain text, each before the entry's next field.
     let names = match start[..] == *b"PK" {
-        true => crate::support::disk::read_bytes(path.as_ref()).ok(),
+        true => crate::support::disk::read_bytes(
+            path.as_ref(),
+            crate::support::base::limits::Kind::Bundle,
+        )
+        .ok(),
         false => Command::new("tar").args(["-tzf", path]).output().ok().map(|out| out.stdout),
     };
     let names = String::from_utf8_lossy(names.as_deref().unwrap_or(b"aic\n")).into_owned();

@@ -42,7 +42,7 @@ impl Format {
     /// An error is the start of the text that stands for the cell.
     pub fn text(&self, number: f64, is_1904: bool) -> Result<String, &'static str> {
         let format = match self {
-            Self::Stored => return Ok(number.to_string()),
+            Self::Stored => return Ok(with_15_digits(number).to_string()),
             Self::Unreadable(marker) => return Err(marker),
             Self::Shown(format) => format,
         };
@@ -52,6 +52,15 @@ impl Format {
         let text = format.try_format(number, &options).map_err(|_| UNKNOWN_FORMAT)?;
         Ok(text.trim().to_owned())
     }
+}
+
+/// A spreadsheet shows 15 significant digits, which hides the binary error of a formula's result.
+fn with_15_digits(number: f64) -> f64 {
+    // A program can store a serial number with 16 digits.
+    if number.fract() == 0.0 {
+        return number;
+    }
+    format!("{number:.14e}").parse().unwrap_or(number)
 }
 
 /// Whether a format adds no text to a positive number, and neither pads nor scales it.

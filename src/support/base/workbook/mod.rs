@@ -86,9 +86,9 @@ pub fn to_csv(_: &[u8], _: Option<&str>) -> Result<Vec<u8>, String> {
 /// sheets instead.
 #[cfg(not(target_arch = "wasm32"))]
 pub fn to_csv(bytes: &[u8], sheet: Option<&str>) -> Result<Vec<u8>, String> {
-    use calamine::{Reader, SheetVisible, Xlsx};
+    use calamine::{Reader, SheetVisible};
 
-    let mut workbook = Xlsx::new(std::io::Cursor::new(bytes)).map_err(cells::invalid)?;
+    let mut workbook = cells::open(bytes)?;
     let sheets = workbook.sheets_metadata().iter();
     let mut visible = sheets.clone().filter(|known| known.visible == SheetVisible::Visible);
     let found = match sheet {
@@ -107,9 +107,9 @@ pub fn to_csv(bytes: &[u8], sheet: Option<&str>) -> Result<Vec<u8>, String> {
 /// The names of the sheets. The first is the one that a path without `#` selects.
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) fn sheets(bytes: &[u8]) -> Vec<String> {
-    use calamine::{Reader, SheetVisible, Xlsx};
+    use calamine::{Reader, SheetVisible};
 
-    let Ok(workbook) = Xlsx::new(std::io::Cursor::new(bytes)) else { return Vec::new() };
+    let Ok(workbook) = cells::open(bytes) else { return Vec::new() };
     let mut names = workbook.sheet_names();
     let sheets = workbook.sheets_metadata();
     if let Some(first) = sheets.iter().position(|sheet| sheet.visible == SheetVisible::Visible) {

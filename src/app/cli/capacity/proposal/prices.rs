@@ -23,9 +23,6 @@ const CURRENCY_COLUMNS: [&str; 5] = ["currency", "ccy", "währung", "币种", "�
 const UNIT_COLUMNS: [&str; 9] =
     ["unit", "uom", "per", "basis", "period", "billing", "einheit", "unité", "单位"];
 
-/// A list of 10,000 parts with 20 columns has a tenth of this.
-const MOST_CELLS: usize = 2_000_000;
-
 pub(super) struct PriceList {
     /// The file's name, without its directory.
     pub name: String,
@@ -71,7 +68,8 @@ impl PriceList {
         }
 
         let file = Path::new(workbook::split(&shown).0);
-        let bytes = disk::read_bytes(file).map_err(|error| format!("{shown}: {error}"))?;
+        let bytes = disk::read_bytes(file, crate::support::base::limits::Kind::Table)
+            .map_err(|error| format!("{shown}: {error}"))?;
         let decode =
             |path: &str| crate::support::base::text::decode_file(path, &bytes).map(|it| it.0);
         let has_prices =
@@ -79,11 +77,7 @@ impl PriceList {
         let shown = workbook::with_sheet(&shown, |path| decode(path).ok(), has_prices)?;
         let text = decode(&shown).map_err(|error| format!("{shown}: {error}"))?;
 
-        if text.bytes().filter(|byte| b",;\t|\n".contains(byte)).nth(MOST_CELLS).is_some() {
-            return Err(format!(
-                "{shown} has over two million cells; delete the unused columns and rows"
-            ));
-        }
+        sheet::check_size(&text).map_err(|reason| format!("{shown} {reason}"))?;
 
         let has_semicolons = text.lines().take(20).any(|line| line.contains(';'));
         let line_starts = text.match_indices('\n').map(|(offset, _)| offset + 1).collect();
