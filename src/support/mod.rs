@@ -6,4 +6,5 @@
 
 pub mod base;
 pub mod disk;
+pub mod transaction;
 pub mod versions;

@@ -4,7 +4,7 @@ use regex::Regex;
 
 /// The parts and their modules. A module may import those before it.
 const PARTS: [(&str, &str); 9] = [
-    ("support", "base versions disk"),
+    ("support", "base versions disk transaction"),
     ("language", "syntax format schema design lang elaborate"),
     ("k8s", "openapi manifests"),
     ("plan", "topology lock inventory nodes simulate objects namespaces addons flows choices"),

@@ -119,8 +119,8 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
 /// Applies suggested fixes or, with `--diff`, prints them.
 fn apply_fixes(fixes: Fixes, targets: &[Target], arguments: &Arguments) -> Result<(), String> {
     let mut applied = 0;
-    for target in targets {
-        applied += fix::apply(target, &arguments.common, fixes, arguments.diff)?;
+    for sites in targets.chunk_by(|a, b| a.disk.root == b.disk.root) {
+        applied += fix::apply(sites, &arguments.common, fixes, arguments.diff)?;
     }
     if arguments.common.shows_status() && !arguments.diff {
         print_line(&format!("{} applied", names::count_of(applied, "edit")))?;

@@ -9,7 +9,7 @@ use similar::DiffableStr as _;
 use similar::udiff::UnifiedHunkHeader;
 
 use super::options::check;
-use super::{CompileArgs, print_line};
+use super::{CompileArgs, print_line, writing};
 use crate::generate::Compilation;
 use crate::generate::check::suggestions::without_figures;
 use crate::generate::project::Target;
@@ -29,22 +29,34 @@ pub enum Fixes {
 /// The maximum number of passes. One fix can reveal another problem.
 const MAX_ROUNDS: usize = 20;
 
-/// Applies fixes to a target, or prints a diff if `show` is set. Returns the number of edits.
+/// Applies fixes to the sites of one project, or prints a diff if `show` is set. Returns the number
+/// of edits.
 pub fn apply(
-    target: &Target,
+    targets: &[Target],
     common: &CompileArgs,
     fixes: Fixes,
     show: bool,
 ) -> Result<usize, String> {
-    let mut edited = Changed { rest: &target.disk, texts: BTreeMap::new() };
-    let applied = apply_until_stable(&mut edited, target, common, fixes)?;
-    for (name, text) in &edited.texts {
-        if show {
-            show_difference(name, &target.disk.read(name).unwrap_or_default(), text)?;
-        } else {
-            crate::support::disk::replace(&target.disk.root.join(name), text)?;
-        }
+    let Some(disk) = targets.first().map(|target| &target.disk) else { return Ok(0) };
+    let transaction = if show { None } else { Some(writing::begin(targets, &[])?) };
+
+    // Sites can share a module, so each starts from the edits of the others.
+    let mut edited = Changed { rest: disk, texts: BTreeMap::new() };
+    let mut applied = 0;
+    for target in targets {
+        applied += apply_until_stable(&mut edited, target, common, fixes)?;
     }
+
+    let Some(mut transaction) = transaction else {
+        for (name, text) in &edited.texts {
+            show_difference(name, &disk.read(name).unwrap_or_default(), text)?;
+        }
+        return Ok(applied);
+    };
+    for (name, text) in &edited.texts {
+        transaction.replace(&disk.root.join(name), text)?;
+    }
+    writing::commit(transaction, &disk.root)?;
     Ok(applied)
 }
 

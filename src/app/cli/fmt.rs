@@ -1,6 +1,5 @@
 //! `aic fmt`: formats designs in the standard style.
 
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -9,6 +8,7 @@ use super::fix::show_difference;
 use super::{paths_in, print_line, print_with};
 use crate::generate::project::FileKind;
 use crate::language::format::format;
+use crate::support::base::limits::Kind;
 use crate::support::base::text::{Form, decode};
 
 #[derive(Args)]
@@ -48,10 +48,7 @@ fn format_stdin(arguments: &Arguments) -> Result<i32, String> {
 }
 
 fn standard_input() -> Result<(String, Form), String> {
-    let mut bytes = Vec::new();
-    std::io::stdin()
-        .read_to_end(&mut bytes)
-        .map_err(|e| format!("cannot read standard input: {e}"))?;
+    let bytes = crate::support::disk::read_standard_input(Kind::Design)?;
     decode(&bytes).map_err(|e| format!("standard input: {e}"))
 }
 
@@ -75,6 +72,10 @@ fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
 
 /// Formats a file or shows the changes. Returns whether the file needed formatting.
 fn rewrite(file: &Path, arguments: &Arguments) -> Result<bool, String> {
+    // A record cannot be completed over a reformatted file.
+    let path = std::path::absolute(file).unwrap_or_default();
+    path.ancestors().skip(1).try_for_each(crate::support::transaction::require_complete)?;
+
     let text = crate::support::disk::read(file)?;
     let formatted = format(&text);
     if text == formatted {

@@ -8,9 +8,10 @@ use clap::Args;
 
 use super::check::{report, verdict};
 use super::options::{compile, compile_from, lock_of};
-use super::sides::{Allowance, split_allowed_impacts};
+use super::previous::Previous;
+use super::sides::split_allowed_impacts;
 use super::upgrade::Upgrade;
-use super::{CompileArgs, print_line};
+use super::{CompileArgs, print_line, writing};
 use crate::generate::Compilation;
 use crate::generate::bundle::saved::SavedBundle;
 use crate::generate::bundle::state::State;
@@ -28,6 +29,7 @@ use crate::support::base::folder::Folder;
 use crate::support::base::names::count_of;
 use crate::support::base::{Changed, Diagnostic, Severity, Sources as _};
 use crate::support::disk;
+use crate::support::transaction::Transaction;
 
 #[derive(Args)]
 pub struct Arguments {
@@ -70,33 +72,58 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         ));
     }
 
-    if arguments.defaults {
-        let (allowed, common) = split_allowed_impacts(&arguments.common);
-        return upgrade_defaults(&targets, arguments.dry_run, &allowed, &common);
-    }
+    let mut transaction = match arguments.dry_run {
+        true => Transaction::default(),
+        false => writing::begin(&targets, Vec::from_iter(arguments.from.as_deref()).as_slice())?,
+    };
+    arguments.from.as_deref().map_or(Ok(()), super::previous::require_readable)?;
 
-    for target in &targets {
+    let mut lines = Vec::new();
+    let code = match arguments.defaults {
+        true => upgrade_defaults(&targets, arguments, &mut transaction, &mut lines)?,
+        false => lock_all(&targets, arguments, &mut transaction, &mut lines)?,
+    };
+
+    if code == 0 {
+        writing::commit(transaction, &targets[0].disk.root)?;
+        lines.iter().try_for_each(|line| print_line(line).map(drop))?;
+    }
+    Ok(code)
+}
+
+/// Stages the lock file of each site. `lines` get what to print after they are written.
+fn lock_all(
+    targets: &[Target],
+    arguments: &Arguments,
+    transaction: &mut Transaction,
+    lines: &mut Vec<String>,
+) -> Result<i32, String> {
+    for target in targets {
         let site = Site::new(target, &arguments.common)?;
-        let c = if arguments.from.is_some() {
-            compile(target, &arguments.common)?
-        } else {
-            site.compile()?
+        let (c, bundle) = match &arguments.from {
+            Some(folder) => (compile(target, &arguments.common)?, Some(folder.as_path())),
+            None => (site.compile()?, Previous::open(&site, &target.out)?.directory()),
         };
-        let Some(lock) = next_lock(&site, &c, arguments)? else { return site.report_errors(c) };
-        site.write(&lock)?;
-        let bundle = arguments.from.as_ref().unwrap_or(&target.out);
-        let mut state = State::read(bundle);
-        if !state.files.is_empty() || state.has_local_checksums() {
-            state.locked = true;
-            state.write(bundle).map_err(super::path_error(bundle))?;
+        let Some(lock) = next_lock(&site, &c, bundle, arguments)? else {
+            return site.report_errors(c);
+        };
+        site.stage(transaction, &lock)?;
+
+        if let Some(bundle) = bundle {
+            let mut state = State::read(bundle);
+            if !state.files.is_empty() || state.has_local_checksums() {
+                state.locked = true;
+                state.stage(transaction, bundle)?;
+            }
         }
+
         if arguments.common.shows_status() {
             if arguments.prune {
                 for network in networks(&c.design.lock).difference(&networks(&lock)) {
-                    print_line(&format!("released the addresses of network `{network}`"))?;
+                    lines.push(format!("released the addresses of network `{network}`"));
                 }
             }
-            print_line(&format!("{} records {}", site.path, device_summary(&lock)))?;
+            lines.push(format!("{} records {}", site.path, device_summary(&lock)));
         }
     }
     Ok(0)
@@ -105,10 +132,11 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
 /// Checks all sites before it converts any lock file.
 fn upgrade_defaults(
     targets: &[Target],
-    dry_run: bool,
-    allowed: &[Allowance],
-    common: &CompileArgs,
+    arguments: &Arguments,
+    transaction: &mut Transaction,
+    lines: &mut Vec<String>,
 ) -> Result<i32, String> {
+    let (allowed, common) = &split_allowed_impacts(&arguments.common);
     let mut converted = Vec::new();
     let mut passes = true;
 
@@ -134,13 +162,13 @@ fn upgrade_defaults(
         converted.push((site, next_entries(&c)));
     }
 
-    if !passes || dry_run {
+    if !passes || arguments.dry_run {
         return Ok(i32::from(!passes));
     }
 
     for (site, lock) in &converted {
-        site.write(lock)?;
-        print_line(&format!("{} now has the defaults of aic {}", site.path, Minor::CURRENT))?;
+        site.stage(transaction, lock)?;
+        lines.push(format!("{} now has the defaults of aic {}", site.path, Minor::CURRENT));
     }
     Ok(0)
 }
@@ -151,7 +179,12 @@ fn next_entries(c: &Compilation) -> Lock {
 }
 
 /// Computes the new lock. Returns `None` if errors in the design or lock file prevent this.
-fn next_lock(site: &Site, c: &Compilation, arguments: &Arguments) -> Result<Option<Lock>, String> {
+fn next_lock(
+    site: &Site,
+    c: &Compilation,
+    bundle: Option<&Path>,
+    arguments: &Arguments,
+) -> Result<Option<Lock>, String> {
     let lock = &c.design.lock;
     let has =
         |predicate: fn(&Remedy) -> bool| lock.faults.iter().any(|error| predicate(&error.mend));
@@ -178,7 +211,10 @@ fn next_lock(site: &Site, c: &Compilation, arguments: &Arguments) -> Result<Opti
         }
         None if arguments.prune => return prune(site, c).map(Some),
         None if lock.exists && !has(|fix| *fix == Remedy::Rewrite) => resolve_duplicates(site, c)?,
-        None => merged(&resolve_duplicates(site, c)?, &recover(c, &site.target.out)?),
+        None => {
+            let deployed = bundle.map_or(Ok(Lock::of([])), |bundle| recover(c, bundle))?;
+            merged(&resolve_duplicates(site, c)?, &deployed)
+        }
     };
 
     // Record the deployed hardware even if the design still conflicts with it.
@@ -298,7 +334,11 @@ pub fn is_complete(c: &Compilation) -> bool {
 /// Returns the lock entries for the current plan.
 pub fn planned_lock(c: &Compilation) -> Lock {
     let flavors = c.nodes.admission.quotas.locked(&c.design);
-    Lock { flavors, jobs: c.locked_jobs(), ..planned(&c.design, &c.topology).clone() }
+    Lock {
+        flavors,
+        jobs: crate::generate::lower::locked_jobs(c),
+        ..planned(&c.design, &c.topology).clone()
+    }
 }
 
 fn device_summary(lock: &Lock) -> String {
@@ -338,8 +378,8 @@ impl<'a> Site<'a> {
         lock.is_none() && !(set.is_empty() && params.is_empty())
     }
 
-    /// Writes the lock file.
-    pub fn write(&self, lock: &Lock) -> Result<(), String> {
+    /// Adds the lock file to a transaction.
+    pub fn stage(&self, transaction: &mut Transaction, lock: &Lock) -> Result<(), String> {
         if self.has_overrides() {
             let path = &self.path;
             return Err(format!(
@@ -356,7 +396,7 @@ impl<'a> Site<'a> {
             ));
         }
 
-        disk::replace(&self.target.disk.root.join(&self.path), &write(lock))
+        transaction.replace(&self.target.disk.root.join(&self.path), &write(lock))
     }
 
     /// Fails if the design has no lock file.
@@ -382,7 +422,10 @@ impl<'a> Site<'a> {
 
         let mut texts = BTreeMap::new();
         if !is_current && let Some(text) = self.target.disk.read(&self.path) {
-            let completed = migrate::completed(&text, &Disk { root: bundle.to_owned() });
+            let completed = match Previous::open(self, bundle)?.disk() {
+                Some(disk) => migrate::completed(&text, &disk),
+                None => migrate::completed(&text, &BTreeMap::<String, String>::new()),
+            };
             let completed = completed.map_err(|error| format!("{}/{error}", bundle.display()))?;
             texts.extend(completed.map(|text| (self.path.clone(), text)));
         }
@@ -449,12 +492,12 @@ impl<'a> Site<'a> {
     }
 
     /// Adds new entries to the lock file during a build, which has checked any upgrade.
-    pub fn update(&self, c: &Compilation) -> Result<(), String> {
+    pub fn update(&self, transaction: &mut Transaction, c: &Compilation) -> Result<(), String> {
         if self.has_overrides() {
             return Ok(());
         }
 
-        self.updated_lock(c).map_or(Ok(()), |lock| self.write(&lock))
+        self.updated_lock(c).map_or(Ok(()), |lock| self.stage(transaction, &lock))
     }
 
     /// Returns whether the lock file is up to date, and prints a message if it is not.

@@ -30,6 +30,7 @@ mod mv;
 mod new;
 mod options;
 mod output;
+mod previous;
 mod progress;
 pub mod render;
 mod replan;
@@ -43,6 +44,7 @@ mod topo;
 mod upgrade;
 mod verify;
 mod why;
+mod writing;
 
 use std::fmt::Display;
 use std::io::IsTerminal;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::options::options;
-use super::{CompileArgs, print_line};
+use super::{CompileArgs, print_line, writing};
 use crate::generate::Compilation;
 use crate::generate::project::{self, Target};
 use crate::language::design::Origin;
@@ -14,7 +14,6 @@ use crate::plan::lock::{Kind, Rename, declared, is_below};
 use crate::support::base::compact::IntoMap as _;
 use crate::support::base::names::list_of;
 use crate::support::base::{Changed, Severity, Sources, Span};
-use crate::support::disk;
 
 #[derive(Args)]
 pub struct Arguments {
@@ -39,7 +38,14 @@ type FileContents = BTreeMap<String, String>;
 
 /// Renames a declaration. Node names are preserved, because a renamed node must rejoin the cluster.
 pub fn run(arguments: &Arguments) -> Result<i32, String> {
-    let sites = sites(arguments)?;
+    let targets = targets(arguments)?;
+    let mut transaction = writing::begin(&targets, &[])?;
+
+    let sites = sites(targets, arguments)?;
+    if !transaction.completed_records().is_empty() && is_renamed(&sites, arguments) {
+        return print_line(&format!("renamed `{}` to `{}`", arguments.old, arguments.new));
+    }
+
     let (disk, resolved) = (&sites[0].0.disk, find(&sites, arguments)?);
     let mut texts = project::renamed_locks(&disk.root, disk, (&resolved.rename, &resolved.file))?;
     texts.extend(renamed_sources(&sites, &resolved));
@@ -49,8 +55,10 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     }
     sites.iter().try_for_each(|site| check_no_new_errors(site, &texts, arguments))?;
     for (path, text) in &texts {
-        disk::replace(&disk.root.join(path), text)?;
+        transaction.replace(&disk.root.join(path), text)?;
     }
+    writing::commit(transaction, &disk.root)?;
+
     for site in &sites {
         warn_of_renamed_nodes(site, arguments)?;
     }
@@ -60,6 +68,13 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
 }
 
 type Site = (Target, Compilation);
+
+/// Whether the design has only the new name, as after an interrupted rename.
+fn is_renamed(sites: &[Site], Arguments { old, new, .. }: &Arguments) -> bool {
+    let has = |name: &str| sites.iter().any(|(_, c)| matches!(declaration(c, name), Ok(Some(_))));
+    let (old, new) = (declared(old), declared(new));
+    !has(&old) && (has(&new) || has(&Rename::beside(&old, &new)))
+}
 
 /// Only a lock file keeps the names of nodes. `site` is from before the rename.
 fn warn_of_renamed_nodes((target, before): &Site, arguments: &Arguments) -> Result<(), String> {
@@ -81,8 +96,8 @@ fn warn_of_renamed_nodes((target, before): &Site, arguments: &Arguments) -> Resu
     Ok(())
 }
 
-/// Compiles the selected design, then the project's other sites, which may share the declaration.
-fn sites(arguments: &Arguments) -> Result<Vec<Site>, String> {
+/// The selected design, then the project's other sites, which may share the declaration.
+fn targets(arguments: &Arguments) -> Result<Vec<Target>, String> {
     let mut targets = project::targets(arguments.design.as_deref())?;
     let root = targets[0].disk.root.clone();
     for entry in project::entries(&root).unwrap_or_default() {
@@ -90,7 +105,14 @@ fn sites(arguments: &Arguments) -> Result<Vec<Site>, String> {
             targets.extend(project::targets(Some(&root.join(entry))).unwrap_or_default());
         }
     }
+    Ok(targets)
+}
+
+fn sites(targets: Vec<Target>, arguments: &Arguments) -> Result<Vec<Site>, String> {
     let site = |target: Target| {
+        if let Some(reason) = target.disk.fault(&target.entry) {
+            return Err(reason);
+        }
         let sources = super::lock::Site::new(&target, &arguments.common)?.sources(&target.out)?;
         let c = compile(&sources, &target, arguments)?;
         Ok((target, c))

@@ -15,6 +15,7 @@ use crate::observe::pending;
 use crate::rules::levels::{Level, Levels};
 use crate::support::base::Sources;
 use crate::support::base::escape::shell_word;
+use crate::support::transaction::require_complete;
 
 /// Returns the compiler options for a target. `--set` takes precedence over `--params` files.
 pub fn options(target: &Target, common: &CompileArgs) -> Result<Options, String> {
@@ -37,6 +38,10 @@ fn options_from(
     target: &Target,
     common: &CompileArgs,
 ) -> Result<Options, String> {
+    // Every command compiles, and a writing one has completed any record before.
+    require_complete(&target.disk.root)?;
+    require_complete(&target.out)?;
+
     let mut set = target.parameters(sources)?;
     for file in &common.params {
         let text = match revision {

@@ -14,6 +14,7 @@ use crate::plan::lock::{
     Move, Price, Value, clashes, is_below, merged, moved, moves, without, without_provisional,
 };
 use crate::support::base::compact::IntoSet as _;
+use crate::support::transaction::Transaction;
 
 #[derive(Args, Clone)]
 pub struct Arguments {
@@ -68,7 +69,21 @@ impl Arguments {
 /// Changes locked assignments to resolve duplicates, to match the design, or to adopt a fresh plan.
 pub fn run(arguments: &Arguments) -> Result<i32, String> {
     let target = single_target(arguments.design.as_deref())?;
-    let site = Site::new(&target, &arguments.common)?;
+    let mut transaction = match arguments.dry_run {
+        true => Transaction::default(),
+        false => super::writing::begin(std::slice::from_ref(&target), &[])?,
+    };
+
+    let code = change_lock(&Site::new(&target, &arguments.common)?, arguments, &mut transaction)?;
+    super::writing::commit(transaction, &target.disk.root)?;
+    Ok(code)
+}
+
+fn change_lock(
+    site: &Site,
+    arguments: &Arguments,
+    transaction: &mut Transaction,
+) -> Result<i32, String> {
     let mut c = site.compile()?;
     site.must_exist(&c)?;
 
@@ -84,14 +99,14 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         lock.faults.iter().filter_map(|error| arguments.path_to_release(error)).collect();
     if !released.is_empty() {
         let rest = without(&lock, |path| released.iter().any(|other| *other == path));
-        return replan_fresh(&site, (&lock, &rest), arguments, true);
+        return replan_fresh(site, transaction, (&lock, &rest), arguments, true);
     }
 
     if lock.faults.is_empty()
         && let Some(resized) = resize_blocks(&c, arguments)?
     {
         if !arguments.dry_run {
-            site.write(&resized)?;
+            site.stage(transaction, &resized)?;
         }
         if !arguments.paths.is_empty()
             && !arguments.paths.iter().any(|path| has_devices(&lock, path))
@@ -100,7 +115,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         }
         c = site.with_lock(&resized)?;
     }
-    apply_required_moves(&site, c, arguments)
+    apply_required_moves(site, transaction, c, arguments)
 }
 
 /// Returns the lock with new block sizes, if the pods on a selected network need them.
@@ -148,7 +163,12 @@ fn require_locked(c: &Compilation, path: &str) -> Result<(), String> {
 }
 
 /// Applies the moves that the design requires. If there are none, computes a fresh plan.
-fn apply_required_moves(site: &Site, c: Compilation, arguments: &Arguments) -> Result<i32, String> {
+fn apply_required_moves(
+    site: &Site,
+    transaction: &mut Transaction,
+    c: Compilation,
+    arguments: &Arguments,
+) -> Result<i32, String> {
     // A fabric without a plan has no moves, which does not mean that it needs none.
     if !c.topology.is_complete() && !arguments.fresh {
         return site.report_errors(c);
@@ -159,7 +179,7 @@ fn apply_required_moves(site: &Site, c: Compilation, arguments: &Arguments) -> R
         moves(&lock, &now).into_iter().partition(|change| arguments.allows(change));
     if requested.is_empty() || arguments.fresh {
         let rest = without(&lock, |path| arguments.selects(path));
-        return replan_fresh(site, (&lock, &rest), arguments, arguments.fresh);
+        return replan_fresh(site, transaction, (&lock, &rest), arguments, arguments.fresh);
     }
     if !lock.faults.is_empty() {
         return site.report_errors(c);
@@ -174,7 +194,7 @@ fn apply_required_moves(site: &Site, c: Compilation, arguments: &Arguments) -> R
     // A moved cable gets its new length from the next plan.
     let replanned = site.with_lock(&new)?;
     let new = if replanned.has_errors() { new } else { merged(&new, &planned_lock(&replanned)) };
-    finish(site, &requested, (!arguments.dry_run).then_some(new))
+    finish(site, transaction, &requested, (!arguments.dry_run).then_some(new))
 }
 
 /// The fabrics and networks in which something moves.
@@ -195,6 +215,7 @@ fn require_no_conflicts(lock: &Lock) -> Result<(), String> {
 /// Plans with only the lock entries in `rest`, and writes the result if `should_apply` is set.
 fn replan_fresh(
     site: &Site,
+    transaction: &mut Transaction,
     (old, rest): (&Lock, &Lock),
     arguments: &Arguments,
     should_apply: bool,
@@ -208,7 +229,7 @@ fn replan_fresh(
     let moved = moves(old, &new);
     if moved.is_empty() && print_new_addresses(old, &new)? {
         if should_apply && !arguments.dry_run {
-            return site.write(&new).map(|()| 0);
+            return site.stage(transaction, &new).map(|()| 0);
         }
         return print_line("nothing was written; `--fresh` without `--dry-run` applies this");
     }
@@ -219,7 +240,7 @@ fn replan_fresh(
             "the design requires no changes; `{command} --fresh` would make these changes:"
         ))?;
     }
-    finish(site, &moved, (should_apply && !arguments.dry_run).then_some(new))
+    finish(site, transaction, &moved, (should_apply && !arguments.dry_run).then_some(new))
 }
 
 /// An address on a network of another name is no move, but it changes a deployed device too.
@@ -238,9 +259,14 @@ fn print_new_addresses(old: &Lock, new: &Lock) -> Result<bool, String> {
     Ok(has_any)
 }
 
-/// Writes the lock file, if given, and prints the moves.
-fn finish(site: &Site, moved: &[Move], lock: Option<Lock>) -> Result<i32, String> {
-    lock.iter().try_for_each(|lock| site.write(lock))?;
+/// Stages the lock file, if given, and prints the moves.
+fn finish(
+    site: &Site,
+    transaction: &mut Transaction,
+    moved: &[Move],
+    lock: Option<Lock>,
+) -> Result<i32, String> {
+    lock.iter().try_for_each(|lock| site.stage(transaction, lock))?;
     for group in moved.chunk_by(|a, b| a.path == b.path) {
         print_line(&format!("{}: {}", group[0].path, describe_moves(group)))?;
     }

@@ -160,7 +160,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
             steps.extend(site_steps(target, c, arguments, &allowed, &quiet));
         }
         steps.extend(removed_sites(&arguments.base, &allowed));
-        steps.extend(bundles(&mut sites));
+        steps.extend(bundles(&mut sites, &quiet));
         steps.extend(tests(arguments, &common));
     }
     let passes = steps.iter().all(|step| step.verdict != Verdict::Failed);
@@ -339,7 +339,7 @@ fn removed_sites(base: &str, allowed: &[Allowance]) -> Vec<Step> {
 }
 
 /// A project that has the bundle of one site must have all of them.
-fn bundles(sites: &mut [(Target, Compilation)]) -> Vec<Step> {
+fn bundles(sites: &mut [(Target, Compilation)], common: &CompileArgs) -> Vec<Step> {
     if !sites.iter().any(|(target, _)| target.out.join(".aic-files").is_file()) {
         return Vec::new();
     }
@@ -348,7 +348,8 @@ fn bundles(sites: &mut [(Target, Compilation)]) -> Vec<Step> {
         if c.has_errors() {
             return Step::new(BUNDLE, site, Verdict::NotChecked, "the design has errors");
         }
-        match build::outdated_bundle(target, c) {
+        let locked = super::lock::Site::new(target, common);
+        match locked.and_then(|site| build::outdated_bundle(&site, c)) {
             Ok(None) if local::committed(&target.out).contains(local::MAP) => {
                 let file = in_repository(&target.out.join(local::MAP));
                 let details =

@@ -13,12 +13,13 @@ use super::causes::Trials;
 use super::edits::{self, Version};
 use super::lock::Site;
 use super::options::compile_revision;
+use super::previous::Previous;
 use crate::app::revision::Revision;
 use crate::compare::Comparison;
 use crate::compare::{Impact, Side, has_facts};
 use crate::generate::bundle::saved::SavedBundle;
 use crate::generate::bundle::spool::Spool;
-use crate::generate::project::{self, Disk, Target};
+use crate::generate::project::{self, Target};
 use crate::generate::{Compilation, bundle, lower};
 use crate::language::design::{Design, Minor};
 use crate::plan::lock::{is_recorded, merged, planned};
@@ -416,6 +417,7 @@ impl Sides {
         common: &CompileArgs,
     ) -> Result<Option<Pending>, String> {
         let path = Path::new(arg);
+        super::previous::require_readable(path)?;
         // With several sites, the output directory has one bundle for each.
         if let Some(side) = load_bundle(path).or_else(|| load_bundle(&path.join(&target?.site))) {
             return Ok(Some(Pending::Built(side.into())));
@@ -488,7 +490,9 @@ impl Sides {
             }
             return Ok(None);
         }
-        bundle::claims::retain(&mut compilation, &Disk { root: target.out.clone() });
+        if let Some(previous) = Previous::open(&Site::new(target, common)?, &target.out)?.disk() {
+            bundle::claims::retain(&mut compilation, &previous);
+        }
         let sources: &dyn Sources = revision.map_or(&target.disk, |revision| revision);
         Ok(Some(Pending::Compiled(
             name.to_owned(),

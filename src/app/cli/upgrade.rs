@@ -7,6 +7,7 @@ use super::CompileArgs;
 use super::changes::Changes;
 use super::helm::Helm;
 use super::lock::Site;
+use super::previous::Previous;
 use super::print_line;
 use super::sides::{Allowance, beside_bundle};
 use crate::compare::report::text;
@@ -43,7 +44,7 @@ impl Upgrade {
     ) -> Result<Self, String> {
         let lock = c.design.lock.version();
         let bundle = site.deployed_bundle(out, lock.is_older());
-        let saved = SavedBundle::open(bundle);
+        let saved = Previous::open(site, bundle)?.directory().and_then(SavedBundle::open);
         let built = match saved.as_ref().map_or(Ok(None), SavedBundle::version) {
             // Only a build repairs such a bundle, and it warns that nothing was compared.
             Err(_) if !lock.is_older() => None,
@@ -82,16 +83,6 @@ impl Compared {
         changes.design.objections(&needed).iter().for_each(|line| eprintln!("  {line}"));
         changes.advice().iter().for_each(|line| eprintln!("{line}"));
         eprintln!("To see all changes, run `aic diff {}`.", self.sides);
-
-        let backups = PathBuf::from(format!("{}.backup", self.bundle.display()));
-        if backups.is_dir() && needed.iter().any(|line| line.contains(":Old bundle")) {
-            eprintln!(
-                "If a build was interrupted, accept nothing. Replace {} with its newest copy in \
-                 {}, and build again.",
-                self.bundle.display(),
-                backups.display()
-            );
-        }
         false
     }
 

@@ -5,21 +5,28 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 
-use super::write::{INDEX, all_folders, path_error};
+use super::write::{INDEX, all_folders};
 use super::{File, Files};
 use crate::generate::Compilation;
+use crate::support::base::Sources as _;
+use crate::support::disk::{self, Disk, path_error};
 
-/// Fails if writing `files` would harm anything except the `owned` files of earlier builds.
+/// Fails if writing `files` would harm anything except the `owned` files of earlier builds. The
+/// `stale` ones among them are removed first, so they can make room for a path of another type.
 pub(super) fn check(
     dir: &Path,
     files: &Files,
     owned: &BTreeSet<String>,
+    stale: &BTreeSet<&str>,
     c: &Compilation,
 ) -> Result<(), String> {
     for folder in all_folders(files) {
-        check_folder_conflict(&dir.join(folder))?;
+        let path = dir.join(folder);
+        if !stale.contains(folder) || path.is_symlink() {
+            check_folder_conflict(&path)?;
+        }
     }
-    check_file_conflicts(dir, files, owned, c)
+    check_file_conflicts(dir, files, owned, stale, c)
 }
 
 /// Fails if a bundle directory already exists as a file or symlink. Following a symlink could
@@ -50,6 +57,7 @@ fn check_file_conflicts(
     dir: &Path,
     files: &Files,
     owned: &BTreeSet<String>,
+    stale: &BTreeSet<&str>,
     c: &Compilation,
 ) -> Result<(), String> {
     for (path, file) in files {
@@ -62,13 +70,26 @@ fn check_file_conflicts(
                 target.display()
             ));
         }
-        if !owned.contains(path)
+        if metadata.is_dir() {
+            check_becomes_empty(dir, path, stale)?;
+        } else if !owned.contains(path)
             && !has_content(&target, file, c).map_err(|e| path_error(&target, &e))?
         {
             return Err(foreign_file_error(dir, &target));
         }
     }
     Ok(())
+}
+
+/// Fails unless the removal of the stale files also removes a directory.
+fn check_becomes_empty(dir: &Path, folder: &str, stale: &BTreeSet<&str>) -> Result<(), String> {
+    let inside = Disk { root: dir.to_owned() }.list(folder);
+    let foreign = match inside.iter().find(|path| !stale.contains(path.as_str())) {
+        Some(path) => path,
+        None if inside.is_empty() => folder,
+        None => return Ok(()),
+    };
+    Err(foreign_file_error(dir, &dir.join(foreign)))
 }
 
 fn foreign_file_error(dir: &Path, target: &Path) -> String {
@@ -90,5 +111,5 @@ fn foreign_file_error(dir: &Path, target: &Path) -> String {
 pub(super) fn has_content(target: &Path, file: &File, c: &Compilation) -> io::Result<bool> {
     let mut generated = Vec::new();
     file.write_to(c, &mut generated)?;
-    Ok(std::fs::read(target)? == generated)
+    Ok(disk::peek(target, generated.len() as u64 + 1)? == generated)
 }

@@ -2,9 +2,13 @@
 #![allow(clippy::disallowed_methods, reason = "these files are on disk")]
 
 use std::collections::BTreeSet;
-use std::io::{self, Write as _};
+use std::io;
 use std::path::Path;
 use std::process::Command;
+
+use crate::support::base::limits::Kind;
+use crate::support::disk;
+use crate::support::transaction::{Durability, Transaction};
 
 /// The source line of each object.
 pub(crate) const MAP: &str = "aic.map.json";
@@ -12,24 +16,21 @@ pub(crate) const MAP: &str = "aic.map.json";
 pub(super) const CHECKSUMS: &str = ".aic-checksums";
 
 /// Adds both files to the bundle's `.gitignore`, and keeps its other lines.
-pub(super) fn ignore(dir: &Path) -> io::Result<()> {
+pub(super) fn ignore(transaction: &mut Transaction, dir: &Path) -> Result<(), String> {
     let path = dir.join(".gitignore");
-    let old = match std::fs::read(&path) {
+    let old = match disk::peek_whole(&path, Kind::Settings) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-        other => other?,
+        other => other.map_err(|error| disk::path_error(&path, &error))?,
     };
 
     let mut new = old.clone();
     for name in [CHECKSUMS, MAP] {
         if !String::from_utf8_lossy(&old).lines().any(|line| line.ends_with(name)) {
             new.extend(new.last().is_some_and(|last| *last != b'\n').then_some(b'\n'));
-            writeln!(new, "/{name}")?;
+            new.extend(format!("/{name}\n").bytes());
         }
     }
-    if new == old {
-        return Ok(());
-    }
-    crate::support::disk::exchange(&path, |file| file.write_all(&new))
+    transaction.write(&path, &new, Durability::Cached)
 }
 
 fn git_paths(dir: &Path, arguments: &[&str]) -> Option<BTreeSet<String>> {

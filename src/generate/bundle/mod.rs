@@ -1,5 +1,6 @@
-//! Renders artifacts as YAML, records their provenance and writes each file atomically.
+//! Renders artifacts as YAML, records their provenance and writes the bundle in one transaction.
 
+pub(crate) mod backup;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod claims;
 mod conflicts;

@@ -13,6 +13,7 @@ use super::File;
 use super::write::{folders, has_mode, set_mode};
 use crate::generate::Compilation;
 use crate::support::disk::{TEMPORARY_SUFFIX, create_temporary};
+use crate::support::transaction::{self, Transaction};
 
 const CHUNK: usize = 1 << 16;
 
@@ -59,13 +60,10 @@ impl<'a> NewFolders<'a> {
         Some(temporary.path().join(&path[folder.len() + 1..]))
     }
 
-    pub fn persist(self, dir: &Path) -> Result<(), (PathBuf, io::Error)> {
-        for (folder, mut temporary) in self.0 {
-            let target = dir.join(folder);
-            fs::rename(temporary.path(), &target).map_err(|error| (target, error))?;
-            temporary.disable_cleanup(true);
+    pub fn add_to(self, transaction: &mut Transaction, dir: &Path) {
+        for (folder, temporary) in self.0 {
+            transaction.rename(dir.join(folder), transaction::Staged::Directory(temporary));
         }
-        Ok(())
     }
 }
 

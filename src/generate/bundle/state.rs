@@ -1,9 +1,7 @@
 //! Records what the last build wrote, so that the next build can detect and back up manual edits.
-#![allow(clippy::disallowed_methods, reason = "the state describes files on disk")]
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::OnceLock;
 
 use serde::{Deserialize, Serialize};
@@ -12,6 +10,9 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::local::{self, CHECKSUMS, MAP};
 use super::stage::Staged;
 use crate::support::base::compact::IntoMap as _;
+use crate::support::base::limits::Kind;
+use crate::support::disk;
+use crate::support::transaction::{Durability, Transaction};
 
 pub(super) const FILE: &str = ".aic-state";
 
@@ -24,6 +25,9 @@ pub struct State {
     pub(super) aic: Option<String>,
     /// The entry file.
     pub design: Option<String>,
+    /// The root of the design's project, if the bundle is outside it.
+    #[serde(skip)]
+    pub project: Option<String>,
     /// Whether a lock file has recorded the assignments of this bundle.
     pub locked: bool,
     /// The paths of hosts and switches whose names differ from their paths.
@@ -42,20 +46,24 @@ pub struct State {
 #[derive(Serialize, Deserialize)]
 struct Checksums {
     files: BTreeMap<String, String>,
+    /// It is a path of this machine, so Git must not get it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    project: Option<String>,
 }
 
-fn update(path: &Path, content: &impl Serialize) -> io::Result<()> {
-    let text = serde_json::to_string_pretty(content)? + "\n";
-    if std::fs::read_to_string(path).is_ok_and(|old| old == text) {
-        return Ok(());
-    }
-    crate::support::disk::exchange(path, |file| file.write_all(text.as_bytes()))
+fn stage_json(
+    transaction: &mut Transaction,
+    path: &Path,
+    content: &impl Serialize,
+) -> Result<(), String> {
+    let text = serde_json::to_string_pretty(content).map_err(|error| error.to_string())? + "\n";
+    transaction.write(path, text.as_bytes(), Durability::Cached)
 }
 
 impl State {
     /// A damaged file, such as one with merge conflicts, only keeps the `locked` flag.
     pub fn read(dir: &Path) -> Self {
-        let read = |name| std::fs::read_to_string(dir.join(name)).unwrap_or_default();
+        let read = |name| disk::read(&dir.join(name)).unwrap_or_default();
         let text = read(FILE);
         let mut state = serde_json::from_str(&text).unwrap_or_else(|_| Self {
             locked: text.contains("\"locked\": true"),
@@ -63,9 +71,9 @@ impl State {
         });
 
         if state.has_local_checksums()
-            && let Ok(Checksums { files }) = serde_json::from_str(&read(CHECKSUMS))
+            && let Ok(Checksums { files, project }) = serde_json::from_str(&read(CHECKSUMS))
         {
-            state.files = files;
+            (state.files, state.project) = (files, project);
         }
         state
     }
@@ -86,13 +94,14 @@ impl State {
         self.format == 0 && dir.join(FILE).exists()
     }
 
-    pub fn write(mut self, dir: &Path) -> io::Result<()> {
+    pub(crate) fn stage(mut self, transaction: &mut Transaction, dir: &Path) -> Result<(), String> {
         self.format = 2;
-        let checksums = Checksums { files: std::mem::take(&mut self.files) };
+        let checksums =
+            Checksums { files: std::mem::take(&mut self.files), project: self.project.take() };
 
-        local::ignore(dir)?;
-        update(&dir.join(CHECKSUMS), &checksums)?;
-        update(&dir.join(FILE), &self)
+        local::ignore(transaction, dir)?;
+        stage_json(transaction, &dir.join(CHECKSUMS), &checksums)?;
+        stage_json(transaction, &dir.join(FILE), &self)
     }
 
     /// Whether replacing a file would lose an edit.
@@ -103,21 +112,25 @@ impl State {
     /// Whether a file exists and differs from both the last generated version and the `next`
     /// checksum. Git can convert line endings, which is not an edit.
     pub(crate) fn differs(&self, dir: &Path, path: &str, next: Option<u64>) -> bool {
-        let Ok(bytes) = std::fs::read(dir.join(path)) else { return dir.join(path).is_file() };
+        let Ok(bytes) = disk::peek_whole(&dir.join(path), Kind::Bundle) else {
+            return dir.join(path).is_file();
+        };
         let (sum, is_last) = (xxh3_64(&bytes), |sum| self.files.get(path) == Some(&hex(sum)));
         !is_last(sum)
             && next != Some(sum)
             && !is_last(xxh3_64(String::from_utf8_lossy(&bytes).replace("\r\n", "\n").as_bytes()))
     }
 
-    /// Records the files that a build has just written.
+    /// Records the files that a build writes, and forgets the `stale` ones.
     pub(super) fn record(
         &mut self,
         dir: &Path,
         files: &BTreeMap<&str, Staged>,
+        stale: &BTreeSet<&str>,
         c: &crate::generate::Compilation,
     ) {
-        self.files.retain(|path, _| files.contains_key(&**path) || dir.join(path).exists());
+        let stays = |path: &str| !stale.contains(path) && dir.join(path).exists();
+        self.files.retain(|path, _| files.contains_key(&**path) || stays(path));
         self.files
             .extend(files.iter().map(|(path, file)| ((*path).to_owned(), hex(file.checksum))));
         if files.contains_key("hosts/nics.csv") {
@@ -136,48 +149,4 @@ impl State {
 
 fn hex(checksum: u64) -> String {
     format!("{checksum:016x}")
-}
-
-/// Copies files of the bundle `dir` to a new numbered directory in `dir.backup`, and returns it.
-pub(super) fn back_up(dir: &Path, paths: &[String]) -> io::Result<PathBuf> {
-    let mut root = std::fs::canonicalize(dir)?.into_os_string();
-    root.push(".backup");
-    let root = PathBuf::from(root);
-    std::fs::create_dir_all(&root)?;
-    // An edited file can contain a secret.
-    std::fs::write(root.join(".gitignore"), "*\n")?;
-    let backup = (1..u32::MAX)
-        .map(|number| root.join(number.to_string()))
-        .find(|path| !path.exists())
-        .ok_or(io::ErrorKind::AlreadyExists)?;
-    for path in paths {
-        let copy = backup.join(path);
-        copy.parent().map_or(Ok(()), std::fs::create_dir_all)?;
-        std::fs::copy(dir.join(path), copy)?;
-    }
-    Ok(backup)
-}
-
-/// Copies a whole bundle as [`back_up`] does. The result is relative if it is below this directory.
-#[cfg(not(target_arch = "wasm32"))]
-pub(crate) fn save_bundle(
-    dir: &Path,
-    listed: &std::collections::BTreeSet<String>,
-) -> io::Result<PathBuf> {
-    // A running build has already added its new files to the index.
-    let written = State::read(dir).files;
-    let listed = Vec::from_iter(
-        listed
-            .iter()
-            .filter(|path| written.contains_key(*path) || dir.join(path).is_file())
-            .cloned(),
-    );
-
-    let mut paths = [&listed[..], &[FILE.to_owned(), CHECKSUMS.to_owned()]].concat();
-    paths.retain(|path| dir.join(path).is_file());
-    let copy = back_up(dir, &paths)?;
-    std::fs::write(copy.join(".aic-files"), listed.join("\n") + "\n")?;
-
-    let here = std::fs::canonicalize(".")?;
-    Ok(copy.strip_prefix(here).unwrap_or(&copy).to_owned())
 }

@@ -1,20 +1,20 @@
-//! Writes a bundle to disk. All changed files are written to temporary files and then renamed.
-//! Stale files from earlier builds are removed, and unrelated files are left alone. If a build is
-//! killed, the next build uses the index to clean up. An unchanged bundle causes no writes.
+//! Writes a bundle to disk, in one transaction. Stale files from earlier builds are removed, and
+//! unrelated files are left alone. An unchanged bundle causes no writes.
 #![allow(clippy::disallowed_methods, reason = "this module writes the bundle to disk")]
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, Write};
+use std::io;
 use std::path::{Component, Path, PathBuf};
-use std::time::Duration;
 
+use super::backup::Backups;
 use super::stage::{NewFolders, Staged, stage};
-use super::state::{State, back_up};
+use super::state::State;
 use super::{Files, Part, conflicts};
 use crate::generate::Compilation;
 use crate::support::base::compact::IntoSet as _;
 use crate::support::base::parallel;
-use crate::support::disk::{exchange, is_temporary};
+use crate::support::disk::{self, path_error};
+use crate::support::transaction::{self, Durability, Transaction};
 
 /// The index file, which lists the files that aic wrote.
 pub const INDEX: &str = ".aic-files";
@@ -36,158 +36,107 @@ pub struct Written {
 /// Fails before writing if a path conflicts with a file that aic did not write, or if waiting for
 /// another build times out. Also fails on I/O errors.
 pub fn write(dir: &Path, files: &Files, c: &Compilation) -> Result<Written, String> {
-    write_part(dir, files, &Part::default(), c)
+    let mut transaction = Transaction::begin(dir, &[dir])?;
+    let written =
+        stage_bundle(&mut transaction, dir, files, &Part::default(), c, dir, |_, _| Ok(None))?;
+    transaction.commit(dir)?;
+    Ok(written)
 }
 
-/// Writes part of a bundle. All other files and their index entries are preserved.
+/// Adds a part of a bundle to a transaction. All other files and their index entries are preserved.
 ///
-/// # Errors
-/// Fails in the same cases as writing a whole bundle.
-pub fn write_part(
+/// `before_replace` gets the paths of the changed and stale files. It can back up the previous
+/// bundle, and return a note for the user.
+pub(crate) fn stage_bundle(
+    transaction: &mut Transaction,
     dir: &Path,
     files: &Files,
     part: &Part,
     c: &Compilation,
+    project: &Path,
+    before_replace: impl FnOnce(&[&str], &mut Backups) -> Result<Option<String>, String>,
 ) -> Result<Written, String> {
-    write_and_warn(dir, files, part, c, |_| Ok(()), |_| {})
-}
-
-/// Like [`write_part`]. Calls `before_replace` with the paths of the changed and stale files while
-/// the previous bundle is still on disk. Calls `warn` if edited files had to be backed up.
-pub(crate) fn write_and_warn(
-    dir: &Path,
-    files: &Files,
-    part: &Part,
-    c: &Compilation,
-    before_replace: impl FnOnce(&[&str]) -> Result<(), String>,
-    warn: impl Fn(String),
-) -> Result<Written, String> {
-    let _lock = open_directory(dir)?;
-    let mut index = Index::read(dir);
-    conflicts::check(dir, files, &index.paths, c)?;
-
-    // Write the index first, so that the next build can identify our files after a crash.
-    let owned = index.paths.clone();
-    index.paths.extend(files.keys().cloned());
-    index.write(dir)?;
-    remove_temporaries(dir, &index.paths);
-
-    let is_stale = |path: &&str| part.has(path) && !files.contains_key(*path) && *path != INDEX;
-    let stale = Vec::from_iter(owned.iter().map(String::as_str).filter(is_stale));
-    let mut state = State::read(dir);
-    let previous = Previous { owned: &owned, stale: &stale, state: &state };
-
-    let staged = replace_files(dir, files, &previous, c, before_replace, warn)?;
-    let removed = remove_stale(dir, &stale, &mut index);
-
-    // The new files are in place, so record them even if a stale file could not be removed.
-    index.write(dir)?;
-    state.record(dir, &staged, c);
-    state.write(dir).map_err(|e| path_error(dir, &e))?;
-
-    let changed = staged.values().filter(|file| file.is_changed).count();
-    Ok(Written { changed, unchanged: files.len() - changed, removed: removed? })
-}
-
-/// The content of [`INDEX`].
-struct Index {
-    paths: BTreeSet<String>,
-    on_disk: String,
-}
-
-impl Index {
-    fn read(dir: &Path) -> Self {
-        let on_disk = std::fs::read_to_string(dir.join(INDEX)).unwrap_or_default();
-        let paths = on_disk.lines().filter(|path| is_inside(path)).map(str::to_owned).collect();
-        Self { paths, on_disk }
-    }
-
-    /// Writes the file, unless it is up to date.
-    fn write(&mut self, dir: &Path) -> Result<(), String> {
-        let text = Vec::from_iter(self.paths.iter().map(String::as_str)).join("\n") + "\n";
-        if text == self.on_disk {
-            return Ok(());
-        }
-
-        // The index is the only record of which files are ours, so it must survive a power failure.
-        // The next build can regenerate all other files.
-        let write = |file: &mut std::fs::File| {
-            file.write_all(text.as_bytes())?;
-            file.sync_all()
-        };
-        exchange(&dir.join(INDEX), write).map_err(|e| path_error(dir, &e))?;
-        self.on_disk = text;
-        Ok(())
-    }
-}
-
-/// What earlier builds left in the directory.
-struct Previous<'a> {
-    /// The files that they wrote.
-    owned: &'a BTreeSet<String>,
-    /// Those of the files that this build no longer generates.
-    stale: &'a [&'a str],
-    state: &'a State,
-}
-
-/// Creates the directory if necessary, and locks it until the result is dropped.
-fn open_directory(dir: &Path) -> Result<std::fs::File, String> {
     if dir.is_file() {
         let dir = dir.display();
         return Err(format!("{dir} is a file, but the output path must be a directory"));
     }
+    transaction.open_directory(dir)?;
 
-    std::fs::create_dir_all(dir).map_err(|e| path_error(dir, &e))?;
-    lock(dir)
-}
+    let owned = read_index(dir)?;
+    let is_stale = |path: &&str| part.has(path) && !files.contains_key(*path) && *path != INDEX;
+    let stale = owned.iter().map(String::as_str).filter(is_stale).into_set();
+    conflicts::check(dir, files, &owned, &stale, c)?;
+    remove_temporaries(dir, files, &owned);
 
-/// Generates all files, backs up edits, and only then renames the changed files into place.
-fn replace_files<'a>(
-    dir: &Path,
-    files: &'a Files,
-    previous: &Previous,
-    c: &Compilation,
-    before_replace: impl FnOnce(&[&str]) -> Result<(), String>,
-    warn: impl Fn(String),
-) -> Result<BTreeMap<&'a str, Staged>, String> {
     let folder_error = |(folder, error): (PathBuf, io::Error)| path_error(&folder, &error);
     let new_folders = NewFolders::create(dir, all_folders(files)).map_err(folder_error)?;
-
     let mut staged = stage_all(dir, files, &new_folders, c)?;
-    let changed = Vec::from_iter(staged.keys().copied().filter(|path| staged[path].is_changed));
-    let replaced = [&changed[..], previous.stale].concat();
-    before_replace(&replaced)?;
 
-    let ours = replaced.into_iter().filter(|path| previous.owned.contains(*path));
-    if let Some(warning) = back_up_edited(dir, previous.state, ours, &staged)? {
-        warn(warning);
-    }
+    let mut replaced =
+        Vec::from_iter(staged.keys().copied().filter(|path| staged[path].is_changed));
+    let changed = replaced.len();
+    replaced.extend(&stale);
 
-    new_folders.persist(dir).map_err(folder_error)?;
+    let (mut state, mut backups) = (State::read(dir), Backups::of(dir));
+    let of_upgrade = before_replace(&replaced, &mut backups)?;
+    let ours = replaced.into_iter().filter(|path| owned.contains(*path));
+    let of_edits = back_up_edited(dir, &state, ours, &staged, &mut backups)?;
+    backups.add_to(transaction);
+    of_upgrade.into_iter().chain(of_edits).for_each(|note| transaction.note(note));
+
+    let removed = stage_removals(transaction, dir, &stale);
+    new_folders.add_to(transaction, dir);
     for (path, file) in &mut staged {
         let Some(temporary) = file.temporary.take() else { continue };
-        let target = dir.join(path);
-        temporary.persist(&target).map_err(|e| path_error(&target, &e.error))?;
+        let file = transaction::Staged::File { path: temporary, checksum: Some(file.checksum) };
+        transaction.rename(dir.join(path), file);
     }
-    Ok(staged)
+
+    let kept = owned.iter().filter(|path| !stale.contains(path.as_str()));
+    stage_index(transaction, dir, kept.chain(files.keys()).into_set())?;
+    state.record(dir, &staged, &stale, c);
+    state.project = project_elsewhere(project, dir);
+    state.stage(transaction, dir)?;
+    Ok(Written { changed, unchanged: files.len() - changed, removed })
 }
 
-/// Removes as many of the files as possible, and returns how many existed. A file that cannot be
-/// removed stays in the index, so that the next build tries again.
-fn remove_stale(dir: &Path, stale: &[&str], index: &mut Index) -> Result<usize, String> {
-    let mut removed = 0;
-    let mut failure = None;
+/// Several projects can write to a directory outside them, and their entry files can have one name.
+fn project_elsewhere(project: &Path, dir: &Path) -> Option<String> {
+    let (project, dir) = (project.canonicalize().ok()?, dir.canonicalize().ok()?);
+    (!dir.starts_with(&project)).then(|| project.to_string_lossy().into_owned())
+}
 
+/// The files that earlier builds wrote.
+fn read_index(dir: &Path) -> Result<BTreeSet<String>, String> {
+    let file = dir.join(INDEX);
+    let text = if file.exists() { disk::read(&file)? } else { String::new() };
+    Ok(text.lines().filter(|path| is_inside(path)).map(str::to_owned).collect())
+}
+
+fn stage_index(
+    transaction: &mut Transaction,
+    dir: &Path,
+    paths: BTreeSet<&String>,
+) -> Result<(), String> {
+    let text = Vec::from_iter(paths.into_iter().map(String::as_str)).join("\n") + "\n";
+    // The index is the only record of which files are ours.
+    transaction.write(&dir.join(INDEX), text.as_bytes(), Durability::Synced)
+}
+
+/// Returns how many of the files exist.
+fn stage_removals(transaction: &mut Transaction, dir: &Path, stale: &BTreeSet<&str>) -> usize {
+    let mut removed = 0;
     for path in stale {
-        match remove(dir, path) {
-            Ok(existed) => {
-                removed += usize::from(existed);
-                index.paths.remove(*path);
-            }
-            Err(e) => failure = Some(format!("cannot remove {}", path_error(&dir.join(path), &e))),
+        // Behind a link, the file is somebody else's.
+        if folders(path).any(|folder| dir.join(folder).is_symlink()) {
+            continue;
         }
+
+        let target = dir.join(path);
+        removed += usize::from(target.symlink_metadata().is_ok_and(|entry| !entry.is_dir()));
+        transaction.remove(target);
     }
-    failure.map_or(Ok(removed), Err)
+    removed
 }
 
 /// Backs up the files among `paths` that were edited. Returns a warning if there are any.
@@ -196,6 +145,7 @@ fn back_up_edited<'a>(
     state: &State,
     paths: impl Iterator<Item = &'a str>,
     staged: &BTreeMap<&str, Staged>,
+    backups: &mut Backups,
 ) -> Result<Option<String>, String> {
     let has_link = |path: &str| folders(path).chain([path]).any(|path| dir.join(path).is_symlink());
     let is_edited = |path: &&str| {
@@ -207,7 +157,8 @@ fn back_up_edited<'a>(
     }
 
     edited.sort();
-    let backup = back_up(dir, &edited)
+    let backup = backups
+        .add(&edited)
         .map_err(|error| format!("cannot back up edited files of {}: {error}", dir.display()))?;
 
     let reason = if state.files.is_empty() {
@@ -216,7 +167,7 @@ fn back_up_edited<'a>(
         "were edited"
     };
     Ok(Some(format!(
-        "replacing generated files that {reason}: {}; copies are in {}",
+        "warning: replacing generated files that {reason}: {}; copies are in {}",
         crate::support::base::names::some_of(&edited),
         backup.display()
     )))
@@ -229,42 +180,14 @@ pub(super) fn is_inside(path: &str) -> bool {
         && Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
 }
 
-/// Removes the temporary files and directories that a killed build left beside these files.
-fn remove_temporaries(dir: &Path, paths: &BTreeSet<String>) {
-    let all = paths.iter().flat_map(|path| folders(path)).chain([""]).into_set();
-    let entries = all.iter().flat_map(|folder| std::fs::read_dir(dir.join(folder))).flatten();
-
-    for entry in entries.flatten() {
-        if is_temporary(&entry.file_name().to_string_lossy()) {
-            let path = entry.path();
-            let _ = std::fs::remove_file(&path).or_else(|_| std::fs::remove_dir_all(&path));
+/// Removes what a killed build has staged below the top of the bundle.
+fn remove_temporaries(dir: &Path, files: &Files, owned: &BTreeSet<String>) {
+    let all = files.keys().chain(owned).flat_map(|path| folders(path)).into_set();
+    for folder in all {
+        if !folders(folder).chain([folder]).any(|path| dir.join(path).is_symlink()) {
+            transaction::remove_temporaries(&dir.join(folder));
         }
     }
-}
-
-/// Locks the directory until the result is dropped, so that concurrent builds do not mix their
-/// files. Waits for a running build to finish.
-fn lock(dir: &Path) -> Result<std::fs::File, String> {
-    let file = lock_file(dir).map_err(|e| path_error(dir, &e))?;
-    for _ in 0..1200 {
-        match file.try_lock() {
-            Err(std::fs::TryLockError::WouldBlock) => {
-                std::thread::sleep(Duration::from_millis(100))
-            }
-            // Some network file systems do not support locks.
-            Ok(()) | Err(std::fs::TryLockError::Error(_)) => return Ok(file),
-        }
-    }
-    Err(format!(
-        "another `aic build` has been writing to {} for two minutes; stop it, or choose another \
-        directory with `-o`",
-        dir.display()
-    ))
-}
-
-/// Opens the handle to lock. Only Unix can open the directory itself.
-fn lock_file(dir: &Path) -> io::Result<std::fs::File> {
-    if cfg!(unix) { std::fs::File::open(dir) } else { std::fs::File::create(dir.join(".aic-lock")) }
 }
 
 /// Returns the parent directories of a bundle path, outermost first.
@@ -275,20 +198,6 @@ pub fn folders(path: &str) -> impl Iterator<Item = &str> + Clone {
 /// Returns the directories of a bundle, outermost first.
 pub(super) fn all_folders(files: &Files) -> BTreeSet<&str> {
     files.keys().flat_map(|path| folders(path)).into_set()
-}
-
-/// Removes a file and any parent directories that become empty. Returns whether the file existed.
-fn remove(dir: &Path, path: &str) -> std::io::Result<bool> {
-    if folders(path).any(|folder| dir.join(folder).is_symlink()) {
-        return Ok(false);
-    }
-    let removed = dir.join(path).symlink_metadata().is_ok_and(|entry| !entry.is_dir());
-    if removed {
-        std::fs::remove_file(dir.join(path))?;
-    }
-    let mut folders: Vec<&str> = folders(path).collect();
-    while folders.pop().is_some_and(|folder| std::fs::remove_dir(dir.join(folder)).is_ok()) {}
-    Ok(removed)
 }
 
 /// Generates all files, using one thread per CPU.
@@ -307,10 +216,6 @@ fn stage_all<'a>(
         ))
     });
     staged.into_iter().collect()
-}
-
-pub(super) fn path_error(path: &Path, error: &io::Error) -> String {
-    format!("{}: {error}", path.display())
 }
 
 /// Returns false if `target` is a script that is not executable.
@@ -344,6 +249,8 @@ pub(super) fn set_mode(file: &std::fs::File, target: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
     use crate::generate::bundle::File;
     use crate::generate::bundle::conflicts::has_content;
@@ -476,7 +383,7 @@ mod tests {
     #[test]
     fn concurrent_build_waits_for_lock() {
         let dir = tempfile::tempdir().unwrap();
-        let held = lock(dir.path()).unwrap();
+        let held = Transaction::begin(dir.path(), &[]).unwrap();
         std::thread::scope(|scope| {
             let second = scope
                 .spawn(|| write(dir.path(), &files(&[("a", "1")]), &empty_compilation()).unwrap());
@@ -497,6 +404,20 @@ mod tests {
         assert!(error(dir.path()).contains("hosts is a file, but"));
         assert!(!dir.path().join("a").exists());
         assert!(error(&dir.path().join("hosts")).contains("must be a directory"));
+    }
+
+    #[test]
+    fn a_directory_can_become_a_file_and_the_reverse() {
+        let (dir, c) = (tempfile::tempdir().unwrap(), empty_compilation());
+        let (nested, flat) = (files(&[("a/b/c/d", "1"), ("a/b/e", "1")]), files(&[("a/b", "2")]));
+        for (bundle, path) in [(&nested, "a/b/c/d"), (&flat, "a/b"), (&nested, "a/b/e")] {
+            write(dir.path(), bundle, &c).unwrap();
+            assert!(dir.path().join(path).is_file());
+        }
+
+        std::fs::write(dir.path().join("a/b/c/mine"), "mine").unwrap();
+        assert!(write(dir.path(), &flat, &c).unwrap_err().contains("was not written by aic"));
+        assert!(dir.path().join("a/b/e").is_file());
     }
 
     #[test]

@@ -5,6 +5,7 @@
 use std::path::Path;
 
 use super::super::lock::Site;
+use crate::generate::bundle::backup::Backups;
 use crate::generate::bundle::saved::SavedBundle;
 use crate::generate::bundle::state::State;
 use crate::generate::{Compilation, bundle, lower};
@@ -75,10 +76,7 @@ impl Guard<'_> {
         if !was_locked || lock.exists && self.site.has_overrides() {
             return Ok(());
         }
-        // Writing refuses the bundle of another cluster.
-        if self.is_all_locked()
-            || bundle::owner(&disk).is_some_and(|name| name != self.c.design.cluster.name)
-        {
+        if self.is_all_locked() {
             return Ok(());
         }
 
@@ -127,11 +125,15 @@ impl Guard<'_> {
     }
 
     /// Warns of the differences, and saves the previous bundle if this version cannot build it
-    /// again. `replaced` has the files that are about to change.
-    pub fn before_replacing(&self, replaced: &[&str]) -> Result<(), String> {
+    /// again. `replaced` has the files that are about to change. Returns a note about the copy.
+    pub fn before_replacing(
+        &self,
+        replaced: &[&str],
+        backups: &mut Backups,
+    ) -> Result<Option<String>, String> {
         let is_first = !self.dir.join(PLAN).exists() && State::read(self.dir).files.is_empty();
         if replaced.is_empty() || is_first {
-            return Ok(());
+            return Ok(None);
         }
 
         // Comparing the cables of a large cluster takes as long as building it.
@@ -148,25 +150,27 @@ impl Guard<'_> {
             }
         }
 
-        let Some(saved) = SavedBundle::open(self.dir) else { return Ok(()) };
+        let Some(saved) = SavedBundle::open(self.dir) else { return Ok(None) };
         let version = match (&saved.written_by, saved.version()) {
-            (Some(version), _) if version == env!("CARGO_PKG_VERSION") => return Ok(()),
-            _ if !replaced.contains(&PLAN) && !replaced.contains(&"aic.map.json") => return Ok(()),
+            (Some(version), _) if version == env!("CARGO_PKG_VERSION") => return Ok(None),
+            _ if !replaced.contains(&PLAN) && !replaced.contains(&"aic.map.json") => {
+                return Ok(None);
+            }
             (Some(version), _) => version.clone(),
             (None, Ok(Some(version))) if version.is_older() => version.to_string(),
-            (None, _) => return Ok(()),
+            (None, _) => return Ok(None),
         };
 
-        let copy = bundle::state::save_bundle(self.dir, &saved.paths)
+        let copy = backups
+            .add_bundle(&saved.paths)
             .map_err(|error| format!("cannot save the previous bundle: {error}"))?;
         let name = copy.to_string_lossy();
-        eprintln!(
+        Ok(Some(format!(
             "note: the bundle of aic {version} is saved in {name}; to plan the upgrade, run `aic \
              rollout {} {}`",
             shell_word(&name),
             shell_word(&self.dir.to_string_lossy())
-        );
-        Ok(())
+        )))
     }
 
     fn warn(&self, found: &Differences) {

@@ -6,16 +6,17 @@ mod only;
 mod summary;
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 
 use super::check::{exit_code, report, report_failure, verdict};
 use super::options::check;
+use super::previous::Previous;
 use super::sides::{Allowance, load_bundle, split_allowed_impacts};
 use super::upgrade::{Compared, Upgrade};
-use super::{CompileArgs, lock, print_json, print_line, print_with, progress};
+use super::{CompileArgs, lock, print_json, print_line, print_with, progress, writing};
 use crate::compare::report::text;
 use crate::compare::{Side, compare_for_report};
 use crate::generate::bundle::{Part, has_mode};
@@ -25,6 +26,7 @@ use crate::generate::{Compilation, bundle, lower};
 use crate::language::design::Design;
 use crate::rules::{levels::Levels, pipeline::Stage};
 use crate::support::disk;
+use crate::support::transaction::Transaction;
 use guard::Guard;
 use summary::summary;
 
@@ -70,6 +72,18 @@ enum Emit {
     Plan,
 }
 
+impl Arguments {
+    fn is_writing(&self) -> bool {
+        self.emit.is_none() && !self.check
+    }
+}
+
+/// The files that the build changes, and what it prints after it has changed them.
+struct Pending {
+    transaction: Transaction,
+    lines: Vec<String>,
+}
+
 /// Runs the command.
 pub fn run(arguments: &Arguments) -> Result<i32, String> {
     let (allowed, common) = split_allowed_impacts(&arguments.common);
@@ -77,11 +91,21 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
 
     let targets = project::targets(arguments.design.path())?;
     let multi_site = targets.len() > 1;
-    let checked = targets.into_iter().map(|target| check_target(target, multi_site, arguments));
+    let dirs = Vec::from_iter(targets.iter().map(|it| output_dir(arguments, it, multi_site)));
+    let transaction = if arguments.is_writing() {
+        writing::begin(&targets, &Vec::from_iter(dirs.iter().map(PathBuf::as_path)))?
+    } else {
+        dirs.iter().try_for_each(|dir| super::previous::require_readable(dir))?;
+        Transaction::default()
+    };
+    let mut pending = Pending { transaction, lines: Vec::new() };
+
+    let sites = targets.into_iter().zip(&dirs);
+    let checked = sites.map(|(target, dir)| check_target(target, dir, arguments, &mut pending));
     let (compilations, bundles): (Vec<_>, Vec<_>) = checked.collect::<Result<_, _>>()?;
     match arguments.emit {
         Some(emit) => print(emit, &compilations, &arguments.common),
-        None => finish(compilations, bundles, &allowed, arguments),
+        None => finish(compilations, bundles, &allowed, arguments, pending),
     }
 }
 
@@ -91,6 +115,7 @@ fn finish(
     bundles: Vec<Option<Artifacts>>,
     allowed: &[Allowance],
     arguments: &Arguments,
+    mut pending: Pending,
 ) -> Result<i32, String> {
     let common = &arguments.common;
     let artifacts = lower_all(&mut compilations, bundles, arguments)?;
@@ -117,14 +142,26 @@ fn finish(
     report(&compilations, common)?;
 
     let mut stale = false;
-    for (((target, c, dir), artifacts), upgrade) in sites.into_iter().zip(artifacts).zip(upgrades) {
-        let files = files_for(&dir, artifacts, c, arguments)?;
+    for (((target, c, dir), artifacts), upgrade) in sites.iter().zip(artifacts).zip(upgrades) {
+        let files = files_for(dir, artifacts, c, arguments)?;
         if let Some(upgrade) = upgrade {
             upgrade.print_impact(common)?;
-            upgrade.print_rollout(&dir);
+            upgrade.print_rollout(dir);
         }
-        stale |= !(update_lock(target, c, arguments)?
-            && write_or_check(target, &dir, files, c, arguments)?);
+        stale |= !(update_lock(target, c, arguments, &mut pending.transaction)?
+            && stage_or_check(target, dir, files, c, arguments, &mut pending)?);
+    }
+
+    if let Some((target, _, dir)) = sites.first()
+        && arguments.is_writing()
+        && !stale
+    {
+        // A build that changes only its bundle also works in a read-only project.
+        let place = if pending.transaction.is_within(dir) { dir } else { &target.disk.root };
+        writing::commit(pending.transaction, place)?;
+        if common.shows_status() {
+            pending.lines.iter().try_for_each(|line| print_line(line).map(drop))?;
+        }
     }
 
     // The process ends here, and freeing a large plan takes time.
@@ -168,13 +205,18 @@ fn upgrade(
 }
 
 /// Adds new entries to the lock file, if allowed. Returns whether the build can continue.
-fn update_lock(target: &Target, c: &Compilation, arguments: &Arguments) -> Result<bool, String> {
+fn update_lock(
+    target: &Target,
+    c: &Compilation,
+    arguments: &Arguments,
+    transaction: &mut Transaction,
+) -> Result<bool, String> {
     let site = lock::Site::new(target, &arguments.common)?;
     if arguments.locked {
         return site.is_current(c);
     }
     if !arguments.check {
-        site.update(c)?;
+        site.update(transaction, c)?;
     }
     Ok(true)
 }
@@ -182,26 +224,35 @@ fn update_lock(target: &Target, c: &Compilation, arguments: &Arguments) -> Resul
 /// Checks a design. Also returns the bundle if the check generated it.
 fn check_target(
     target: Target,
-    multi_site: bool,
+    dir: &Path,
     arguments: &Arguments,
+    pending: &mut Pending,
 ) -> Result<((Target, Compilation), Option<Artifacts>), String> {
     let common = &arguments.common;
-    let previous = disk::Disk { root: output_dir(arguments, &target, multi_site) };
-    let is_writing = arguments.emit.is_none() && !arguments.check;
-    if is_writing {
-        nics::import_macs(&target, &previous.root, common)?;
-    }
-
     let site = lock::Site::new(&target, common)?;
-    let sources = site.sources(site.deployed_bundle(&previous.root, true))?;
+    let previous = Previous::open(&site, dir)?;
+
+    let mut sources = site.sources(site.deployed_bundle(dir, true))?;
+    if arguments.is_writing()
+        && let Some(dir) = previous.directory()
+        && let Some(table) = nics::import_macs(&target, dir, common)?
+    {
+        pending.transaction.replace(&target.disk.root.join(&table.name), &table.text)?;
+        pending.lines.push(table.message);
+        sources.texts.insert(table.name, table.text);
+    }
     let mut checked = check(&sources, &target, common)?;
 
     let c = &mut checked.compilation;
     if !c.has_errors() && arguments.emit.is_none() {
-        if !arguments.check {
-            Guard { site: lock::Site::new(&target, common)?, dir: &previous.root, c }.check()?;
+        // An invalid design can lack the name by which its bundle is known.
+        if let Previous::Foreign(reason) = previous {
+            return Err(reason);
         }
-        if bundle::claims::retain(c, &previous) {
+        if !arguments.check {
+            Guard { site, dir, c }.check()?;
+        }
+        if bundle::claims::retain(c, &disk::Disk { root: dir.to_owned() }) {
             checked.bundle = None;
         }
         for volume in
@@ -280,13 +331,14 @@ fn files_for(
     Part::new(&arguments.only).of(all, &c.design.cluster.name, &old).map_err(super::path_error(dir))
 }
 
-/// Writes or checks a bundle. Returns whether the bundle on disk is now up to date.
-fn write_or_check(
+/// Stages or checks a bundle. Returns whether the bundle on disk will be up to date.
+fn stage_or_check(
     target: &Target,
     dir: &Path,
     files: bundle::Files,
     compilation: &Compilation,
     arguments: &Arguments,
+    pending: &mut Pending,
 ) -> Result<bool, String> {
     let part = Part::new(&arguments.only);
     if arguments.check {
@@ -296,10 +348,15 @@ fn write_or_check(
     }
     let progress = progress::begin("writing the bundle");
     let guard = Guard { site: lock::Site::new(target, &arguments.common)?, dir, c: compilation };
-    let before_replace = |replaced: &[&str]| guard.before_replacing(replaced);
-    let warn = |warning| eprintln!("warning: {warning}");
-    let written =
-        bundle::write::write_and_warn(dir, &files, &part, compilation, before_replace, warn)?;
+    let written = bundle::write::stage_bundle(
+        &mut pending.transaction,
+        dir,
+        &files,
+        &part,
+        compilation,
+        &target.disk.root,
+        |replaced, backups| guard.before_replacing(replaced, backups),
+    )?;
     drop(progress);
 
     let is_default =
@@ -311,7 +368,7 @@ fn write_or_check(
         eprintln!("warning: GitOps needs the bundle in Git; remove `/build/` from .gitignore");
     }
     if arguments.common.shows_status() {
-        print_line(&summary(compilation, dir, written, files.len()))?;
+        pending.lines.push(summary(compilation, dir, written, files.len()));
     }
     Ok(true)
 }
@@ -322,15 +379,34 @@ fn print_size(artifacts: &Artifacts) {
 }
 
 fn output_dir(arguments: &Arguments, target: &Target, multi_site: bool) -> PathBuf {
-    match &arguments.out {
+    match arguments.out.as_deref().map(without_detours) {
         Some(out) if multi_site => out.join(&target.site),
-        Some(out) => out.clone(),
+        Some(out) => out,
         None => target.out.clone(),
     }
 }
 
+/// Drops a final `.`, and each `name/..` whose directory does not exist, so that nothing creates
+/// it. An existing one can be a link, whose parent is elsewhere.
+fn without_detours(path: &Path) -> PathBuf {
+    let mut plain = PathBuf::new();
+    for part in path.components() {
+        if part == Component::ParentDir && plain.file_name().is_some() && !plain.exists() {
+            plain.pop();
+        } else {
+            plain.push(part);
+        }
+    }
+    if plain.as_os_str().is_empty() { ".".into() } else { plain }
+}
+
 /// Describes how the bundle of a valid design differs from the one in its default directory.
-pub fn outdated_bundle(target: &Target, c: &mut Compilation) -> Result<Option<String>, String> {
+pub fn outdated_bundle(site: &lock::Site, c: &mut Compilation) -> Result<Option<String>, String> {
+    let target = site.target;
+    if let Previous::Foreign(reason) = Previous::open(site, &target.out)? {
+        return Err(reason);
+    }
+
     bundle::claims::retain(c, &disk::Disk { root: target.out.clone() });
     staleness(&target.out, bundle::render(lower::lower(c), c), &Part::default(), c, Detail::Summary)
 }

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use crate::app::cli::options::compile;
-use crate::app::cli::{CompileArgs, path_error, print_line};
+use crate::app::cli::{CompileArgs, path_error};
 use crate::generate::bundle::state::State;
 use crate::generate::project::Target;
 use crate::language::design::Design;
@@ -14,15 +14,27 @@ use crate::support::base::Sources as _;
 use crate::support::base::compact::IntoMap as _;
 use crate::support::disk;
 
+/// The table next to the design, with the new addresses.
+pub struct Imported {
+    pub name: String,
+    pub text: String,
+    /// What to print after the table is written.
+    pub message: String,
+}
+
 /// Imports the cells that were edited since the last build.
-pub fn import_macs(target: &Target, dir: &Path, common: &CompileArgs) -> Result<(), String> {
+pub fn import_macs(
+    target: &Target,
+    dir: &Path,
+    common: &CompileArgs,
+) -> Result<Option<Imported>, String> {
     let (name, in_bundle) = (nics::table(&target.entry), dir.join("hosts/nics.csv"));
     let text = read_table(target, &name)?;
     let table = parse(name.as_ref(), &text)?;
 
     let state = State::read(dir);
     if !in_bundle.is_file() || !state.differs(dir, "hosts/nics.csv", None) {
-        return Ok(());
+        return Ok(None);
     }
 
     let known = Known { table: &name, stored: macs(&table), state };
@@ -31,7 +43,7 @@ pub fn import_macs(target: &Target, dir: &Path, common: &CompileArgs) -> Result<
         known.last_built(port) != Some(mac) && known.is_replaced(known.stored.get(port), mac)
     });
     if edited.is_empty() {
-        return Ok(());
+        return Ok(None);
     }
 
     let current = macs_of_design(&compile(target, common)?.design);
@@ -45,19 +57,15 @@ pub fn import_macs(target: &Target, dir: &Path, common: &CompileArgs) -> Result<
 
     let count = edited.len();
     if count == 0 {
-        return Ok(());
+        return Ok(None);
     }
-    disk::replace(&target.disk.root.join(&name), &table.with(edited))?;
 
-    if common.shows_status() {
-        let plural = if count == 1 { "" } else { "es" };
-        print_line(&format!(
-            "copied {count} MAC address{plural} from {} to {name}; commit that file with the \
-            design",
-            in_bundle.display()
-        ))?;
-    }
-    Ok(())
+    let plural = if count == 1 { "" } else { "es" };
+    let message = format!(
+        "copied {count} MAC address{plural} from {} to {name}; commit that file with the design",
+        in_bundle.display()
+    );
+    Ok(Some(Imported { text: table.with(edited), name: name.clone(), message }))
 }
 
 /// A host's name and the name of one of its interfaces.

@@ -1,0 +1,25 @@
+//! Starts and ends the transaction of a command that changes a project's files.
+
+use std::path::Path;
+
+use crate::generate::project::Target;
+use crate::support::transaction::Transaction;
+
+/// `targets` are sites of one project. `outputs` are bundles besides their default ones.
+pub fn begin(targets: &[Target], outputs: &[&Path]) -> Result<Transaction, String> {
+    let Some(first) = targets.first() else { return Ok(Transaction::default()) };
+    let defaults = targets.iter().map(|target| target.out.as_path());
+    let outputs = Vec::from_iter(defaults.chain(outputs.iter().copied()));
+
+    let transaction = Transaction::begin(&first.disk.root, &outputs)?;
+    for record in transaction.completed_records() {
+        eprintln!("note: completed the changes in {}", record.display());
+    }
+    Ok(transaction)
+}
+
+/// `place` is the directory for the record.
+pub fn commit(transaction: Transaction, place: &Path) -> Result<(), String> {
+    transaction.commit(place)?.iter().for_each(|note| eprintln!("{note}"));
+    Ok(())
+}

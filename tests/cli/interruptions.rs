@@ -1,0 +1,291 @@
+//! A command that changes several files leaves the old ones or the new ones, wherever it stops.
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::LazyLock;
+
+use crate::common::{releases, *};
+
+const DESIGN: &str = r#"use std
+cluster lab { kubernetes = "1.36", dns = 192.168.1.1 }
+host head : server_1u
+host node[2] : server_2u { gpu = l40s, gpus = 2 }
+fabric lan : ethernet { attach = all, existing = true }
+network lan { cidr = 192.168.1.0/24 }
+control_plane { hosts = head }
+pool gpus { hosts = node }
+"#;
+
+const RECORDS: [&str; 2] = [".aic-pending", "build/.aic-pending"];
+
+static STOPPER: LazyLock<PathBuf> = LazyLock::new(|| {
+    let library = Path::new(env!("CARGO_TARGET_TMPDIR")).join("stop_at_write.so");
+    let mut rustc = Command::new("rustc");
+    rustc.args(["--edition=2024", "--crate-type=cdylib", "tests/data/stop_at_write.rs", "-o"]);
+    assert!(rustc.arg(&library).status().unwrap().success());
+    library
+});
+
+/// All files below a directory, with the hidden ones.
+fn state(directory: &Path) -> StringMap {
+    let mut files = StringMap::new();
+    for entry in ignore::WalkBuilder::new(directory).standard_filters(false).build() {
+        let path = entry.unwrap().into_path();
+        if path.is_file() {
+            let name = path.strip_prefix(directory).unwrap().to_str().unwrap();
+            files.insert(name.into(), std::fs::read_to_string(&path).unwrap());
+        }
+    }
+    files
+}
+
+fn differences(actual: &StringMap, expected: &StringMap) -> Vec<String> {
+    let names = actual.keys().chain(expected.keys());
+    names.filter(|name| actual.get(*name) != expected.get(*name)).cloned().collect()
+}
+
+fn on_disk(files: &StringMap) -> tempfile::TempDir {
+    let directory = tempfile::tempdir().unwrap();
+    write_files(directory.path(), files);
+    for script in files.keys().filter(|name| name.ends_with(".sh")) {
+        let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
+        std::fs::set_permissions(directory.path().join(script), mode).unwrap();
+    }
+    directory
+}
+
+/// The files after some commands, which must succeed.
+fn after(files: &StringMap, commands: &[&[&str]]) -> StringMap {
+    let directory = on_disk(files);
+    for arguments in commands {
+        let (status, _, errors) = aic(directory.path(), arguments);
+        assert_eq!(status, 0, "{arguments:?}: {errors}");
+    }
+    state(directory.path())
+}
+
+/// Returns whether the command has made that many changes.
+fn stop(directory: &Path, arguments: &[&str], change: usize, means: &str) -> bool {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_aic"));
+    command.current_dir(directory).args(arguments);
+    command.env("LD_PRELOAD", &*STOPPER);
+    let output = command.env("STOP_AT", change.to_string()).env("STOP_BY", means).output().unwrap();
+
+    let errors = String::from_utf8(output.stderr).unwrap();
+    assert!(!errors.contains("panicked"), "{errors}");
+    errors.contains("[stopped]")
+}
+
+/// Stops a command at each change to the file system, or at every n-th, and then repeats it.
+/// Returns how many of the stops have left a record.
+fn stop_everywhere(old: &StringMap, arguments: &[&str], every: usize) -> usize {
+    let reference = on_disk(old);
+    let (status, _, usual_errors) = aic(reference.path(), arguments);
+    assert_eq!(status, 0, "{usual_errors}");
+    let new = state(reference.path());
+    assert_ne!(*old, new, "the command must change something");
+
+    let mut records = 0;
+    for (first, means) in [(0, "kill"), (every / 2, "failure")] {
+        for change in (first..).step_by(every) {
+            let directory = on_disk(old);
+            if !stop(directory.path(), arguments, change, means) {
+                assert!(change > first, "the command was never stopped");
+                break;
+            }
+
+            let trial = format!("{means} at change {change}");
+            let mut stopped = state(directory.path());
+            stopped.retain(|name, _| !name.contains(".aic-new"));
+            if RECORDS.iter().any(|record| stopped.contains_key(*record)) {
+                records += 1;
+                let (status, _, errors) = aic(directory.path(), &["check"]);
+                assert!(status != 0 && errors.contains(".aic-pending"), "{trial}: {errors}");
+            } else if stopped != new {
+                assert_eq!(differences(&stopped, old), [""; 0], "{trial}");
+            }
+
+            let (status, _, errors) = aic(directory.path(), arguments);
+            assert!(status == 0 || stopped == new, "{trial}: {errors}");
+            assert_eq!(differences(&state(directory.path()), &new), [""; 0], "{trial}: {errors}");
+            for line in errors.lines().filter(|line| line.starts_with("warning:")) {
+                let warning = line.split("; copies are in").next().unwrap();
+                assert!(usual_errors.contains(warning), "{trial}: {line}");
+            }
+        }
+    }
+    records
+}
+
+fn deployed() -> &'static StringMap {
+    static FILES: LazyLock<StringMap> =
+        LazyLock::new(|| after(&project(DESIGN), &[&["lock"], &["build"]]));
+    &FILES
+}
+
+/// A build that changes the lock file, adds, replaces and removes files, and makes a backup.
+fn grown() -> StringMap {
+    let job = r#"workload old : batch { image = "example.com/app:1", cpu = 1, memory = 1GiB }"#;
+    let built = after(&project(&format!("{DESIGN}{job}")), &[&["lock"], &["build"]]);
+
+    let design = format!("{}{}", edited(DESIGN, "[2]", "[3]"), edited(job, "old", "new"));
+    with_file(&with_file(&built, "cluster.aic", design), "build/README.md", "edited")
+}
+
+/// A project of an earlier release, with its bundle and an earlier backup.
+fn released() -> StringMap {
+    let mut files = state(&releases::designs("0.11.0").join("existing"));
+    for (path, text) in &releases::bundles("0.11.0")["existing"] {
+        files.insert(format!("build/{path}"), text.clone());
+    }
+    with_file(&files, "build.backup/1/README.md", "an earlier edit")
+}
+
+#[test]
+fn a_sample_of_stopped_builds_leaves_no_mix() {
+    assert!(stop_everywhere(&grown(), &["build"], 23) > 0);
+    assert!(stop_everywhere(&released(), &["build"], 23) > 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_stopped_build_leaves_a_mix() {
+    stop_everywhere(&grown(), &["build"], 1);
+    stop_everywhere(&project(DESIGN), &["build"], if is_nightly() { 1 } else { 7 });
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_stopped_upgrade_leaves_a_mix() {
+    stop_everywhere(&released(), &["build"], 1);
+}
+
+#[test]
+fn no_stopped_lock_leaves_a_mix() {
+    let built = after(&project(DESIGN), &[&["build"]]);
+    assert!(stop_everywhere(&built, &["lock"], 1) > 0);
+}
+
+#[test]
+fn no_stopped_rename_leaves_a_mix() {
+    let locked = after(&project(DESIGN), &[&["lock"]]);
+    assert!(stop_everywhere(&locked, &["mv", "node", "worker"], 1) > 0);
+}
+
+#[test]
+fn no_stopped_replan_leaves_a_mix() {
+    let locked = after(&project(DESIGN), &[&["lock"]]);
+    let moved = with_edits(&locked, &[("192.168.1.0/24", "192.168.2.0/24")]);
+    stop_everywhere(&moved, &["replan", "lan"], 1);
+}
+
+#[test]
+fn no_stopped_fix_leaves_a_mix() {
+    let design = edited(DESIGN, "use std", "use std\nuse sizes.{per_host}");
+    let files = project(&edited(&design, "gpus = 2", "gpuss = per_host"));
+    let files = with_file(&files, "sizes.aic", "let double = 2\nlet per_host = doubel\n");
+    assert!(stop_everywhere(&files, &["check", "--fix=all"], 1) > 0);
+}
+
+/// A rename that was killed after it had written its record.
+fn with_record() -> tempfile::TempDir {
+    for change in 0.. {
+        let directory = on_disk(deployed());
+        assert!(stop(directory.path(), &["mv", "node", "worker"], change, "kill"));
+        if directory.path().join(RECORDS[0]).exists() {
+            return directory;
+        }
+    }
+    unreachable!()
+}
+
+#[test]
+fn another_command_completes_the_record_of_a_moved_project() {
+    let moved = on_disk(&state(with_record().path()));
+    let (status, _, errors) = aic(moved.path(), &["lock"]);
+    assert!(status == 0 && errors.contains("completed the changes"), "{errors}");
+
+    let renamed = after(deployed(), &[&["mv", "node", "worker"]]);
+    assert_eq!(differences(&state(moved.path()), &renamed), [""; 0]);
+}
+
+#[test]
+fn a_record_never_replaces_a_later_edit() {
+    let directory = with_record();
+    std::fs::write(directory.path().join("cluster.aic"), format!("{DESIGN}// mine\n")).unwrap();
+    let before = state(directory.path());
+
+    let (status, _, errors) = aic(directory.path(), &["build"]);
+    assert!(status != 0 && errors.contains("cluster.aic has changed since"), "{errors}");
+    assert_eq!(differences(&state(directory.path()), &before), [""; 0]);
+}
+
+#[test]
+fn a_record_reaches_nothing_outside_the_project() {
+    for target in ["../other", "link/other", ".git/hooks/pre-commit", "/other"] {
+        let record = format!(
+            r#"{{"format": 1, "steps": [{{"target": "{target}", "staged": ".a.aic-new"}}]}}"#
+        );
+        let outer = directory(&[
+            ("project/cluster.aic", DESIGN),
+            ("project/.git/hooks/README", ""),
+            ("project/.a.aic-new", "text"),
+            ("project/.aic-pending", &record),
+        ]);
+        let project = outer.path().join("project");
+        std::os::unix::fs::symlink("..", project.join("link")).unwrap();
+
+        let (status, _, errors) = aic(&project, &["build"]);
+        assert!(status != 0 && errors.contains("is outside the project"), "{target}: {errors}");
+        assert!(!project.join(target).exists());
+    }
+}
+
+#[test]
+fn two_renames_at_once_lose_no_change() {
+    let directory = on_disk(deployed());
+    std::thread::scope(|scope| {
+        for arguments in [["mv", "node", "worker"], ["mv", "head", "login"]] {
+            let path = directory.path();
+            scope.spawn(move || assert_eq!(aic(path, &arguments).0, 0));
+        }
+    });
+
+    let both = after(deployed(), &[&["mv", "node", "worker"], &["mv", "head", "login"]]);
+    assert_eq!(differences(&state(directory.path()), &both), [""; 0]);
+}
+
+#[test]
+fn a_backup_is_in_place_before_the_bundle_changes() {
+    let old = released();
+    for change in 0.. {
+        let directory = on_disk(&old);
+        assert!(stop(directory.path(), &["build"], 7 * change, "kill"));
+
+        let mut stopped = state(directory.path());
+        stopped.retain(|name, _| !name.contains(".aic-new") && !name.ends_with(RECORDS[0]));
+        if stopped != old {
+            assert_eq!(stopped["build.backup/2/plan.json"], old["build/plan.json"]);
+            return;
+        }
+    }
+}
+
+#[test]
+fn a_record_is_completed_through_a_link_in_the_repository() {
+    for change in 0.. {
+        let outer = directory(&[("real.aic", DESIGN), (".git/HEAD", ""), ("site/aic.toml", "")]);
+        let site = outer.path().join("site");
+        std::os::unix::fs::symlink("../real.aic", site.join("cluster.aic")).unwrap();
+        assert_eq!(aic(&site, &["lock"]).0, 0);
+
+        assert!(stop(&site, &["mv", "node", "worker"], change, "kill"));
+        if site.join(RECORDS[0]).exists() {
+            let (status, _, errors) = aic(&site, &["lock"]);
+            assert_eq!(status, 0, "{errors}");
+            assert!(state(outer.path())["real.aic"].contains("host worker"));
+            return;
+        }
+    }
+}
