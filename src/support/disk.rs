@@ -41,10 +41,11 @@ pub(crate) fn peek_whole(path: &Path, kind: Kind) -> io::Result<Vec<u8>> {
     let length = file.metadata()?.len();
 
     let is_in_bundle = || path.ancestors().skip(1).any(|dir| dir.join(".aic-files").is_file());
-    let kind = if length > kind.bytes() && kind != Kind::Design && is_in_bundle() {
-        Kind::Bundle
-    } else {
-        kind
+    let kind = match kind {
+        _ if length <= kind.bytes() || !is_in_bundle() => kind,
+        Kind::Manifest if path.extension().is_some_and(|it| it != "json") => Kind::BundleYaml,
+        Kind::Manifest | Kind::Other | Kind::Table => Kind::Bundle,
+        _ => kind,
     };
     if length > kind.bytes() {
         return Err(io::Error::other(kind.refusal()));

@@ -115,9 +115,13 @@ impl Hosts {
                 "write a range such as `gpu[01:16]`",
             )
         };
-        let names = expand(without_port(&pattern.text))
-            .filter(|all| all.len() + self.rows.len() <= LIMITS.0);
-        for text in names.ok_or_else(invalid)? {
+        let names = expand(without_port(&pattern.text)).ok_or_else(invalid)?;
+        if names.len() + self.rows.len() > LIMITS.0 {
+            let message = format!("the inventory exceeds the limit of {} hosts", LIMITS.0);
+            return Err(RowFault::new(pattern.at, message, "split it, or shorten this range"));
+        }
+
+        for text in names {
             let row = self.row(Cell { text, at: pattern.at });
             let known = variables.iter().filter(|(_, value)| !value.text.contains("{{"));
             known.for_each(|(name, value)| self.set(row, key(name), value));

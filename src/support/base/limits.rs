@@ -1,7 +1,7 @@
 //! The largest input of each kind. docs/reference/limits.md has the same table.
 //!
-//! Each limit is above what a design with 100,000 GPUs needs, and low enough that a file of that size can be
-//! processed in 2 GB of memory.
+//! Each limit is above what a design with 100,000 GPUs needs, and low enough that a file of
+//! that size can be processed in 2 GB of memory.
 
 /// The cells of a table that is kept in memory.
 pub(crate) const MOST_CELLS: usize = 2_000_000;
@@ -11,8 +11,8 @@ pub(crate) const LONGEST_ROW: usize = 1 << 20;
 pub(crate) const TOO_LONG_ROW: &str = "exceeds the limit of 1 MiB for a row";
 
 /// The rows of a cable list, whose cells are not stored.
-pub(crate) const MOST_ROWS: usize = 1_000_000;
-pub(crate) const TOO_MANY_ROWS: &str = "exceeds the limit of one million rows";
+pub(crate) const MOST_ROWS: usize = 500_000;
+pub(crate) const TOO_MANY_ROWS: &str = "exceeds the limit of 500,000 rows";
 
 /// A kind of input file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,7 +29,9 @@ pub(crate) enum Kind {
     Other,
     /// The output of a tool, or the objects of a cluster.
     Evidence,
-    /// A file that `aic build` wrote.
+    /// A YAML file that `aic build` wrote. Its objects need more memory than rows of that size.
+    BundleYaml,
+    /// Any other file that `aic build` wrote.
     Bundle,
 }
 
@@ -52,9 +54,9 @@ impl Kind {
             Self::Patterns => 1,
             Self::Design | Self::Settings => 4,
             Self::Manifest | Self::Other => 16,
-            Self::Lock => 32,
-            Self::Table => 96,
-            Self::Evidence | Self::Bundle => 128,
+            Self::Lock | Self::BundleYaml => 32,
+            Self::Table | Self::Bundle => 96,
+            Self::Evidence => 128,
         };
         mebibytes << 20
     }
@@ -70,6 +72,7 @@ impl Kind {
             Self::Lock => "a lock file",
             Self::Other => "a file of a project",
             Self::Evidence => "a file with evidence",
+            Self::BundleYaml => "a YAML file of a bundle",
             Self::Bundle => "a file of a bundle",
         };
         format!("exceeds the limit of {} MiB for {name}", self.bytes() >> 20)
