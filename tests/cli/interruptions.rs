@@ -265,7 +265,7 @@ fn a_backup_is_in_place_before_the_bundle_changes() {
 
         let mut stopped = state(directory.path());
         stopped.retain(|name, _| !name.contains(".aic-new") && !name.ends_with(RECORDS[0]));
-        if stopped != old {
+        if differences(&stopped, &old).iter().any(|name| !name.starts_with("build.backup/")) {
             assert_eq!(stopped["build.backup/2/plan.json"], old["build/plan.json"]);
             return;
         }

@@ -28,6 +28,8 @@ pub struct Written {
     pub unchanged: usize,
     /// Files of an earlier build that were removed.
     pub removed: usize,
+    /// Whether the bundle has its first page, which `--only` can leave out.
+    pub has_readme: bool,
 }
 
 /// Writes the files of a bundle into `dir`.
@@ -97,7 +99,9 @@ pub(crate) fn stage_bundle(
     state.record(dir, &staged, &stale, c);
     state.project = project_elsewhere(project, dir);
     state.stage(transaction, dir)?;
-    Ok(Written { changed, unchanged: files.len() - changed, removed })
+
+    let has_readme = files.contains_key("README.md") || owned.contains("README.md");
+    Ok(Written { changed, unchanged: files.len() - changed, removed, has_readme })
 }
 
 /// Several projects can write to a directory outside them, and their entry files can have one name.

@@ -119,12 +119,10 @@ fn files_line(dir: &Path, written: Written, files: usize) -> String {
     let line =
         format!("{files} files in {} ({changed} new or changed, {removed} removed)", dir.display());
 
-    // `--only` can leave the README out.
-    let readme = dir.join("README.md");
-    if !readme.is_file() {
+    if !written.has_readme {
         return line;
     }
-    format!("{line}; read {} next", readme.display())
+    format!("{line}; read {} next", dir.join("README.md").display())
 }
 
 /// Returns a reminder to fill in MAC addresses, if the playbook cannot find them.
