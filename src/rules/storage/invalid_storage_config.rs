@@ -42,7 +42,7 @@ fn check(cx: &Context, report: &mut Report) {
 
 /// A design can keep the deployed tolerations, which then lack those of a new pool.
 fn untolerated_taint(cx: &Context, id: StorageId, storage: &Storage) -> Option<Diagnostic> {
-    storage.longhorn()?;
+    let longhorn = storage.longhorn()?;
     let addon = cx.design.addons.iter().find(|addon| addon.name == "longhorn")?;
     let stated = addon.values.as_ref()?["defaultSettings"]["taintToleration"].as_str()?;
     // An entry is `KEY=VALUE:EFFECT` or `KEY:EFFECT`, and an empty key matches every taint.
@@ -58,7 +58,7 @@ fn untolerated_taint(cx: &Context, id: StorageId, storage: &Storage) -> Option<D
             cx.design.pool_of(workload) == Some(pool_id)
                 && workload.mounts.iter().any(|it| cx.design.volumes[it.volume].storage == id)
         });
-        let has_replicas = pool.hosts.iter().any(|host| storage.hosts().contains(host));
+        let has_replicas = pool.hosts.iter().any(|host| longhorn.hosts.contains(host));
 
         let missing = cx.nodes.taints[pool_id].iter().find(|taint| !keys.contains(&*taint.key));
         if let Some(taint) = missing
