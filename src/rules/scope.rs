@@ -86,15 +86,14 @@ impl Rule {
         self.on_manifests.contains(&property)
     }
 
-    /// Returns the rule's `(column, cell)` pairs. The columns cover designs, manifests, vendors,
-    /// schedulers, distributions and the opposite mistake.
+    /// Returns the rule's `(column, cell)` pairs. The columns cover designs, manifests, vendors
+    /// and the opposite mistake.
     pub fn scope(&self) -> impl Iterator<Item = (&'static str, &'static str)> + use<> {
-        static CELLS: LazyLock<BTreeMap<&str, [String; 6]>> = LazyLock::new(|| {
-            let all = Coverage::Yes;
-            let row = |r: &Rule| [r.in_design, r.in_yaml, r.other_vendors, all, all, r.opposite];
+        static CELLS: LazyLock<BTreeMap<&str, [String; 4]>> = LazyLock::new(|| {
+            let row = |r: &Rule| [r.in_design, r.in_yaml, r.other_vendors, r.opposite];
             super::all().map(|rule| (rule.code, row(rule).map(Coverage::text))).into_map()
         });
-        let columns = ["design", "yaml", "vendors", "schedulers", "distributions", "opposite"];
+        let columns = ["design", "yaml", "vendors", "opposite"];
         columns.into_iter().zip(CELLS[self.code].iter().map(String::as_str))
     }
 

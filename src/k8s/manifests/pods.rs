@@ -182,20 +182,6 @@ impl Pods {
         self.are_built_in() || is_known && self.pointer.is_some()
     }
 
-    /// Whether the pods have the Guaranteed QoS class, which lets the kubelet pin CPUs and memory.
-    /// Each container's requests must equal its limits.
-    pub fn are_guaranteed(&self) -> bool {
-        self.pointer.is_some()
-            && self.all_containers().all(|container| {
-                ["cpu", "memory"].iter().all(|name| {
-                    let limit = container.amount(&format!("resources.limits.{name}"));
-                    limit.is_some()
-                        && container.amount(&format!("resources.requests.{name}")).or(limit)
-                            == limit
-                })
-            })
-    }
-
     /// Looks up a pod label.
     pub fn label(&self, key: &str) -> Option<&str> {
         self.node.label(key).map(|value| value.as_str())
