@@ -26,6 +26,23 @@ const STAGES: [&str; 7] = [
     "existing job plan",
 ];
 
+/// The same for the modules of `generate::lower::kubernetes`. Their driver comes last.
+const KUBERNETES_STAGES: [&str; 6] = [
+    "input API_POLICY Input Namespaced explain_first",
+    "dra node_selection pods policy_objects tenants",
+    "dashboards gateways gpu nodes rdma scheduling storage",
+    "observability workloads",
+    "admission constraints",
+    "namespaces policy",
+];
+
+/// `None` for a path outside that module.
+fn kubernetes_stage(path: &[&str]) -> Option<usize> {
+    let inside = path.strip_prefix(&["generate", "lower", "kubernetes"])?;
+    let has_module = |stage: &&str| stage.split(' ').any(|name| inside.first() == Some(&name));
+    Some(KUBERNETES_STAGES.iter().position(has_module).unwrap_or(KUBERNETES_STAGES.len()))
+}
+
 #[derive(PartialEq, PartialOrd)]
 struct Position {
     part: usize,
@@ -70,6 +87,9 @@ fn upward_imports(path: &str, source: &str) -> Vec<String> {
     if let ["generate", "lower", name, ..] = module[..] {
         assert!(stage_of(name).is_some(), "add {path} to STAGES");
     }
+    let stage = kubernetes_stage(&module);
+    let is_driver = stage == Some(KUBERNETES_STAGES.len());
+    assert!(!is_driver || module.len() == 3, "add {path} to KUBERNETES_STAGES");
 
     let mut upward = Vec::new();
     for found in import.find_iter(&code) {
@@ -77,7 +97,8 @@ fn upward_imports(path: &str, source: &str) -> Vec<String> {
         for item in items.split(',') {
             let written = format!("{prefix}{}", item.trim().split([' ', '}']).next().unwrap());
             let target = resolve(&module, &written);
-            if position(&target).is_none_or(|imported| imported > limit) {
+            let is_later_stage = stage.is_some() && kubernetes_stage(&target) > stage;
+            if is_later_stage || position(&target).is_none_or(|imported| imported > limit) {
                 upward.push(target.join("::"));
             }
         }
@@ -131,4 +152,14 @@ fn generators_import_no_later_stage() {
         assert_eq!(upward_imports(generator, &source), [target]);
     }
     assert!(upward_imports(generator, "use super::super::{Artifacts, hosts};").is_empty());
+}
+
+#[test]
+fn kubernetes_generators_import_no_later_stage() {
+    let generator = "generate/lower/kubernetes/workloads/a.rs";
+    for name in ["admission::label", "namespaces::Tenancy", "lower"] {
+        let source = format!("use super::super::{name};");
+        assert_eq!(upward_imports(generator, &source).len(), 1, "{name}");
+    }
+    assert!(upward_imports(generator, "use super::super::{Input, scheduling};").is_empty());
 }

@@ -1,4 +1,5 @@
 //! Generates `kubernetes/`, which contains the objects that are applied to the API server.
+//! tests/repository/layers.rs has the order in which these modules may import each other.
 
 pub(crate) mod admission;
 pub(crate) mod constraints;
@@ -6,157 +7,39 @@ mod dashboards;
 mod dra;
 pub mod gateways;
 pub mod gpu;
+mod input;
 pub(crate) mod namespaces;
 pub(crate) mod node_selection;
 pub(super) mod nodes;
 mod observability;
 mod pods;
 mod policy;
+mod policy_objects;
 mod rdma;
 pub(super) mod scheduling;
 pub mod storage;
+mod tenants;
 pub(crate) mod workloads;
 
+pub(crate) use input::API_POLICY;
+pub use input::Input;
+use input::{Namespaced, explain_first};
 pub(crate) use rdma::gke::PLUGIN_HOST_PATH as GKE_PLUGIN;
 pub use scheduling::QUEUE_LABEL;
 pub use workloads::incomplete;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use k8s_openapi::api::core::v1::Toleration;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use k8s_openapi::{Metadata, NamespaceResourceScope, Resource};
-use serde::Serialize;
-
-use super::kinds::{Kustomization, KustomizePatch, StringMap, non_empty, tolerations};
-use super::object::{Document, ObjectBuilder};
+use super::kinds::{Kustomization, KustomizePatch, non_empty};
+use super::object::Document;
 use super::{Artifacts, FolderSettings};
 use crate::generate::Compilation;
-use crate::language::design::{
-    Component, ControlPlane, Design, Origin, Pool, PoolId, Supplier, Workload,
-};
-use crate::plan::nodes::NodeTaint;
-use crate::plan::nodes::privileges::DevicePrivileges;
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::compact::Order as _;
 use crate::support::base::folder::Folder;
 
 pub use rdma::drained_at_once;
 pub(crate) use rdma::planned_attachments;
-
-/// The name of the policy that lets the pods of a namespace reach the API servers.
-pub(crate) const API_POLICY: &str = "allow-kube-apiserver";
-
-/// The shared input for generating each directory.
-pub struct Input<'a> {
-    /// The compiled design and its plan.
-    pub compilation: &'a Compilation,
-    /// Builds objects with the standard metadata.
-    pub maker: ObjectBuilder<'a>,
-}
-
-impl<'a> Input<'a> {
-    pub(super) fn new(compilation: &'a Compilation) -> Self {
-        Self { compilation, maker: ObjectBuilder { design: &compilation.design } }
-    }
-
-    /// The design being lowered.
-    pub fn design(&self) -> &'a Design {
-        &self.compilation.design
-    }
-
-    /// The GPU pools that have hosts. A pool that several sites declare can be empty at one site.
-    pub fn gpu_pools(&self) -> impl Iterator<Item = (PoolId, &'a Pool)> {
-        self.design().pools.with_ids().filter(|(_, p)| p.gpu.is_some() && !p.hosts.is_empty())
-    }
-
-    /// The RDMA pools that have hosts.
-    pub fn rdma_pools(&self) -> impl Iterator<Item = (PoolId, &'a Pool)> {
-        self.design().pools.with_ids().filter(|(_, p)| p.rdma.is_some() && !p.hosts.is_empty())
-    }
-
-    /// An object with the workload's name and namespace.
-    fn workload_object(&self, workload: &Workload, object: impl Namespaced) -> Document {
-        self.maker.namespaced(&workload.at, &workload.namespace, &workload.name, object)
-    }
-
-    /// A monitoring object whose source is the cluster's `observability` block.
-    fn monitoring_object(&self, name: &str, object: impl Namespaced) -> Document {
-        self.for_prometheus((&self.design().cluster.at, "observability"), name, object)
-    }
-
-    /// An object that Prometheus reads. For an existing Prometheus, the object gets the labels that
-    /// Prometheus selects, and an `aic-` prefix to avoid name conflicts.
-    fn for_prometheus(
-        &self,
-        origin: (&Origin, &str),
-        name: &str,
-        object: impl Namespaced,
-    ) -> Document {
-        let cluster = &self.design().cluster;
-        if !cluster.supplier(Component::Prometheus).is_owner() {
-            return self.maker.namespaced(origin, cluster.monitoring(), name, object);
-        }
-        let document =
-            self.maker.namespaced(origin, cluster.monitoring(), &format!("aic-{name}"), object);
-        cluster
-            .names
-            .monitor_labels
-            .iter()
-            .fold(document, |document, (key, value)| document.label(key, value))
-    }
-
-    fn device_privileges(&self) -> &'a BTreeMap<String, DevicePrivileges> {
-        self.compilation.device_privileges()
-    }
-
-    fn supplier(&self, component: Component) -> Supplier {
-        self.design().cluster.supplier(component)
-    }
-
-    /// The control plane, unless a provider manages it.
-    fn self_managed_control_plane(&self) -> Option<&'a ControlPlane> {
-        self.design().control_plane.as_ref().filter(|plane| !plane.managed)
-    }
-
-    /// A node selector that matches exactly the nodes of a pool.
-    fn selector(&self, pool: &Pool) -> StringMap {
-        crate::plan::nodes::selector(self.design(), pool)
-    }
-
-    fn taints(&self, pool: PoolId) -> &'a [NodeTaint] {
-        &self.compilation.nodes.taints[pool]
-    }
-
-    /// The tolerations that pods need to run in a pool.
-    fn tolerations(&self, pool: PoolId) -> Vec<Toleration> {
-        tolerations(self.taints(pool))
-    }
-
-    /// The tolerations of the pods that must also run on a host with a failed GPU.
-    fn agent_tolerations(&self, pool: PoolId) -> Vec<Toleration> {
-        tolerations(&self.compilation.nodes.agent_taints[pool])
-    }
-}
-
-/// Any namespaced Kubernetes object.
-trait Namespaced:
-    Resource<Scope = NamespaceResourceScope> + Metadata<Ty = ObjectMeta> + Serialize
-{
-}
-
-impl<K> Namespaced for K where
-    K: Resource<Scope = NamespaceResourceScope> + Metadata<Ty = ObjectMeta> + Serialize
-{
-}
-
-/// Adds a comment to the first document only, to avoid repeating it throughout the file.
-fn explain_first(mut documents: Vec<Document>, pointer: &str, reason: &str) -> Vec<Document> {
-    if let Some(first) = documents.first_mut() {
-        first.reasons.push((pointer.to_owned(), reason.to_owned()));
-    }
-    documents
-}
 
 /// Generates `kubernetes/`.
 pub fn lower(compilation: &Compilation, artifacts: &mut Artifacts) {

@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use super::super::Artifacts;
 use super::super::object::Document;
 use super::Input;
+use super::tenants::namespace_exists;
 use crate::generate::Compilation;
 use crate::plan::nodes::privileges::DevicePrivileges;
 
@@ -54,19 +55,6 @@ pub fn workload_namespaces<'a>(input: &Input<'a>) -> BTreeMap<String, Tenancy<'a
         }
     }
     out
-}
-
-/// Whether the namespace already exists and may contain unrelated pods.
-pub fn namespace_exists(input: &Input, name: &str) -> bool {
-    input.design().cluster.has_namespace(name)
-}
-
-/// Whether the bundle generates the Namespace only for queues and workloads, and can label it.
-pub(super) fn is_tenant_only(input: &Input, name: &str) -> bool {
-    let mut releases = input.compilation.addons.releases.iter();
-    !namespace_exists(input, name)
-        && !releases.any(|release| release.namespace() == name)
-        && ![input.design().cluster.monitoring(), "kube-system"].contains(&name)
 }
 
 /// The path of a namespace's file in `folder`. Avoids the reserved name `kustomization.yaml`.

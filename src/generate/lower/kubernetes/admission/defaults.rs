@@ -7,8 +7,8 @@ use k8s_openapi::api::admissionregistration::v1::{
     JSONPatch, MatchCondition, MatchResources, MutatingAdmissionPolicySpec, Mutation, Variable,
 };
 
+use super::super::policy_objects::{mutating, rule};
 use super::allowances::Allowances;
-use super::objects::{mutating, rule};
 use super::{IS_USER, Input, NAME as TENANTS, allowance_variables, allowed, jobs, label};
 use crate::generate::lower::Artifacts;
 use crate::generate::lower::kubernetes::scheduling::{QUEUE_LABEL, TIME_LIMIT_LABEL};

@@ -11,10 +11,10 @@ use k8s_openapi::api::admissionregistration::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 use serde_json::json;
 
-use super::objects::{mutating, rule, validating};
+use super::super::policy_objects::{mutating, rule, validating};
 use super::{Input, jobs, validation, with_choices};
 use crate::generate::lower::Artifacts;
-use crate::generate::lower::kubernetes::namespaces::is_tenant_only;
+use crate::generate::lower::kubernetes::tenants::is_tenant_only;
 use crate::language::design::schedulers::Membership;
 use crate::language::design::{Component, Design};
 use crate::plan::nodes::queues::namespaces::Namespace;

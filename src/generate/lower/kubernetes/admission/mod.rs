@@ -9,7 +9,6 @@ pub(in crate::generate::lower) mod defaults;
 mod former_users;
 mod jobs;
 pub(in crate::generate::lower) mod members;
-pub(super) mod objects;
 pub(crate) mod secrets;
 
 use std::collections::BTreeMap;

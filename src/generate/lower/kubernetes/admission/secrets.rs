@@ -10,10 +10,10 @@ use k8s_openapi::api::admissionregistration::v1::{
 };
 use serde_json::json;
 
-use super::objects::{rule, validating};
+use super::super::policy_objects::{rule, validating};
 use super::{Input, validation};
 use crate::generate::lower::Artifacts;
-use crate::generate::lower::kubernetes::namespaces::is_tenant_only;
+use crate::generate::lower::kubernetes::tenants::is_tenant_only;
 use crate::k8s::manifests::references;
 use crate::language::design::{Addition, Design, Queue};
 use crate::plan::objects::kinds::labelled;

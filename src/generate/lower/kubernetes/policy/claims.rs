@@ -9,7 +9,8 @@ use k8s_openapi::api::core::v1::{ResourceQuota, ResourceQuotaSpec};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 
 use super::super::Input;
-use super::super::namespaces::{Tenancy, is_tenant_only};
+use super::super::namespaces::Tenancy;
+use super::super::tenants::is_tenant_only;
 use crate::generate::lower::Artifacts;
 use crate::plan::nodes::resources::format_bytes;
 use crate::plan::objects::object::Document;

@@ -7,7 +7,8 @@ mod rights;
 
 use super::super::{Artifacts, object::Document};
 use super::Input;
-use super::namespaces::{Tenancy, namespace_exists, namespace_file, workload_namespaces};
+use super::namespaces::{Tenancy, namespace_file, workload_namespaces};
+use super::tenants::namespace_exists;
 use crate::language::design::Addition;
 
 /// Generates `policy/`.

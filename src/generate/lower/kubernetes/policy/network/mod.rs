@@ -14,7 +14,8 @@ use k8s_openapi::api::networking::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 
 use super::super::Input;
-use super::super::namespaces::{Tenancy, namespace_exists};
+use super::super::namespaces::Tenancy;
+use super::super::tenants::namespace_exists;
 use crate::generate::lower::kinds::{labelled, non_empty, strings};
 use crate::generate::lower::object::{Document, FieldOrigin};
 use crate::language::design::{Design, Origin};

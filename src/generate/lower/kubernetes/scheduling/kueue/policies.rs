@@ -12,7 +12,7 @@ use serde_json::json;
 use super::super::priority_name;
 use super::{PRIORITY_LABEL, QUEUE_LABEL};
 use crate::generate::lower::kubernetes::Input;
-use crate::generate::lower::kubernetes::admission::objects::{mutating, validating};
+use crate::generate::lower::kubernetes::policy_objects::{mutating, validating};
 use crate::language::design::{Component, Controller};
 use crate::plan::nodes::queues::quotas::default_priority;
 use crate::plan::nodes::resources::is_gpu;

@@ -12,7 +12,7 @@ use crate::language::design::Origin;
 use crate::plan::objects::kinds::strings;
 use crate::plan::objects::object::Document;
 
-pub(in crate::generate::lower::kubernetes) fn validating(
+pub(super) fn validating(
     input: &Input,
     origin: (&Origin, &str),
     name: &str,
@@ -31,7 +31,7 @@ pub(in crate::generate::lower::kubernetes) fn validating(
     [policy, input.maker.cluster(origin, name, binding)]
 }
 
-pub(in crate::generate::lower::kubernetes) fn mutating(
+pub(super) fn mutating(
     input: &Input,
     origin: (&Origin, &str),
     name: &str,
