@@ -4,10 +4,10 @@ use super::effect::{Effect, Rank};
 use std::collections::BTreeSet;
 
 use super::objects::is_renamed;
-use super::play::Update;
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
 use crate::compare::{Change, ChangeKind, Comparison, Impact};
+use crate::k8s::manifests::availability::Update;
 use crate::k8s::manifests::identity::ObjectId;
 use crate::k8s::manifests::kinds;
 use crate::support::base::escape::shell_word;

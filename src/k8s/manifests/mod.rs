@@ -1,5 +1,7 @@
 //! Reads user manifests and keeps source spans, so that diagnostics can point into the YAML.
 
+pub(crate) mod autoscalers;
+pub(crate) mod availability;
 pub(crate) mod bundled;
 pub(crate) mod controllers;
 pub(crate) mod directory;

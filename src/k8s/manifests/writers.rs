@@ -7,6 +7,8 @@
 use k8s_openapi::api::core::v1::PodAffinityTerm;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 
+use super::autoscalers::{self, Autoscaler};
+use super::availability::Strategy;
 use super::tree::Tree;
 use super::volumes::access_of;
 use super::yaml::Node;
@@ -139,17 +141,13 @@ impl<'a> Writers<'a> {
 
     /// The number of pods that an autoscaler can give an object, or else the `stated` number.
     pub fn most_pods(self, object: &Object, stated: i64) -> i64 {
-        /// KEDA's default. An HPA must state its maximum.
-        const KEDA_MAXIMUM: i64 = 100;
-
         let mut most = stated;
-        for kind in [kinds::HORIZONTAL_POD_AUTOSCALER, kinds::SCALED_OBJECT] {
-            for scaler in self.manifests.iter().flat_map(|manifest| manifest.all_of(kind)) {
-                let root = &scaler.root;
-                if scaler.home == object.home && root.str("spec.scaleTargetRef.name") == object.name
-                {
-                    let maximum = root.int("spec.maxReplicas").or(root.int("spec.maxReplicaCount"));
-                    most = most.max(maximum.unwrap_or(KEDA_MAXIMUM));
+        for kind in autoscalers::KINDS {
+            let scalers = self.manifests.iter().flat_map(|manifest| manifest.all_of(kind));
+            for neighbor in scalers.filter(|scaler| scaler.home == object.home) {
+                let Some(scaler) = Autoscaler::read(&*neighbor.root) else { continue };
+                if scaler.scales(&object.kind, &object.name) {
+                    most = most.max(scaler.maximum().unwrap_or(stated));
                 }
             }
         }
@@ -159,9 +157,7 @@ impl<'a> Writers<'a> {
 
 /// Whether an update of a Deployment creates the new pod before it deletes the old one.
 pub(crate) fn surges(deployment: &Object) -> bool {
-    let root = &deployment.root;
-    let surge = root.text_at(&["spec", "strategy", "rollingUpdate", "maxSurge"]);
-    root.str("spec.strategy.type") != "Recreate" && !matches!(surge, Some("0" | "0%"))
+    Strategy::read(&*deployment.root, 1).is_none_or(|strategy| strategy.surge > 0)
 }
 
 /// The `claimName` of each PVC that some container of a pod template can write to.

@@ -141,7 +141,6 @@ impl Controller {
             },
             Self::Deployment => JobKind {
                 kueue: &[POD, ("deployment", "Deployment")],
-                rolling_update: Some(("spec.strategy.rollingUpdate", "25%")),
                 dead_pod: DeadPod::Replaced,
                 ..new("apps/v1", "Deployment")
             },
@@ -165,7 +164,6 @@ impl Controller {
                 operators: &[&versions::LWS],
                 kueue: &[POD, ("leaderworkerset.x-k8s.io/leaderworkerset", "LeaderWorkerSet")],
                 slices: Some(Scheduler::Kai),
-                rolling_update: Some(("spec.rolloutStrategy.rollingUpdateConfiguration", "1")),
                 revision_label: Some("leaderworkerset.sigs.k8s.io/template-revision-hash"),
                 gang_label: Some("leaderworkerset.sigs.k8s.io/group-index"),
                 namesakes: &["Service", "StatefulSet"],
@@ -275,8 +273,6 @@ pub(crate) struct JobKind {
     pub slices: Option<Scheduler>,
     /// The path of the minimum gang size.
     pub min_available: Option<&'static [&'static str]>,
-    /// The path of the rolling update settings, and the default `maxUnavailable`.
-    pub rolling_update: Option<(&'static str, &'static str)>,
     /// The label with a pod's revision, if it is not `pod-template-hash`.
     pub revision_label: Option<&'static str>,
     /// The label with which the controller tells one run or replica from another.

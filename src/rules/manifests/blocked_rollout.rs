@@ -1,4 +1,5 @@
 use super::unsatisfiable_pod_affinity::exclusive_domain_count;
+use crate::k8s::manifests::availability::{Strategy, Update};
 use crate::k8s::manifests::kinds;
 use crate::k8s::manifests::volumes::storage_of_claim;
 use crate::rules::manifest_query::ManifestPods;
@@ -28,23 +29,11 @@ fn check(cx: &Context, report: &mut Report) {
     );
 }
 
-/// Whether a new pod must be ready before any old pod is removed. A Deployment's `maxUnavailable`
-/// defaults to 25%, rounded down.
+/// Whether a new pod must be ready before any old pod is removed.
 fn needs_surge(group: &ManifestPods) -> bool {
-    let root = &group.object.root;
-    let Some((path, default)) = group.pods.controller.job_kind().rolling_update else {
-        return false;
-    };
-    let declared = |field: &str| root.get_path(path).and_then(|update| update.text_at(&[field]));
-    let unavailable = declared("maxUnavailable").unwrap_or(default);
-    rounds_to_zero(unavailable, root.int("spec.replicas").unwrap_or(1))
-        && root.str("spec.strategy.type") != "Recreate"
-        && !matches!(declared("maxSurge"), Some("0" | "0%"))
-}
-
-fn rounds_to_zero(unavailable: &str, replicas: i64) -> bool {
-    let Some(percent) = unavailable.strip_suffix('%') else { return unavailable == "0" };
-    percent.parse::<i32>().is_ok_and(|n| i64::from(n) * replicas < 100)
+    let root = &*group.object.root;
+    let strategy = Strategy::read(root, root.int("spec.replicas").unwrap_or(1));
+    strategy.is_some_and(|strategy| strategy.update() == Update::NeedsSurge)
 }
 
 /// Describes the resource that is not available for one extra pod.

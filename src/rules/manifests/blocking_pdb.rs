@@ -1,6 +1,7 @@
 use crate::k8s::manifests::Object;
+use crate::k8s::manifests::autoscalers::Autoscaler;
+use crate::k8s::manifests::availability::Budget;
 use crate::k8s::manifests::kinds;
-use crate::k8s::manifests::yaml::Node;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -17,10 +18,10 @@ pub static RULE: Rule = Rule {
 
 fn check(cx: &Context, report: &mut Report) {
     for object in cx.objects().filter(|object| object.is(kinds::POD_DISRUPTION_BUDGET)) {
-        let Some(budget) = Budget::parse(object) else { continue };
+        let Some(budget) = Budget::read(&*object.root) else { continue };
         let replicas = replicas(cx, object);
-        if replicas > 0 && budget.allowed_disruptions(replicas).is_some_and(|allowed| allowed < 1) {
-            report.push(budget.diagnostic(replicas));
+        if replicas > 0 && budget.allowed_evictions(replicas) < 1 {
+            report.extend(diagnostic(object, budget.field, replicas));
         }
     }
 }
@@ -39,63 +40,30 @@ fn replicas(cx: &Context, budget: &Object) -> i64 {
     selected.map(|(object, pods)| pods.count.max(min_replicas(cx, object))).sum()
 }
 
-/// Returns `minReplicas` of the object's HorizontalPodAutoscaler, or 0 if it is not set.
+/// The fewest pods that an autoscaler keeps, or 0 without one.
 fn min_replicas(cx: &Context, object: &Object) -> i64 {
-    let scales = |hpa: &&Object| {
-        let [kind, name] =
-            ["spec.scaleTargetRef.kind", "spec.scaleTargetRef.name"].map(|path| hpa.root.str(path));
-        hpa.home == object.home && kind == object.kind && name == object.name
-    };
-    let hpa = cx.of_kind(&[kinds::HORIZONTAL_POD_AUTOSCALER]).find(scales);
-    hpa.and_then(|hpa| hpa.root.int("spec.minReplicas")).unwrap_or(0)
+    let neighbors =
+        cx.of_kind(&[kinds::HORIZONTAL_POD_AUTOSCALER]).filter(|it| it.home == object.home);
+    let mut scalers = neighbors.filter_map(|neighbor| Autoscaler::read(&*neighbor.root));
+    let scaler = scalers.find(|scaler| scaler.scales(&object.kind, &object.name));
+    scaler.and_then(|scaler| scaler.minimum()).unwrap_or(0)
 }
 
-/// The `minAvailable` or `maxUnavailable` setting of a PodDisruptionBudget.
-struct Budget<'a> {
-    object: &'a Object,
-    field: &'static str,
-    amount: &'a Node,
-}
+fn diagnostic(budget: &Object, field: &str, replicas: i64) -> Option<Diagnostic> {
+    let Object { kind, name, root, .. } = budget;
+    let amount = root.at(&["spec", field])?;
+    let message = format!(
+        "{kind} `{name}` allows no evictions: `{field}` is {} and the pod count is {replicas}",
+        amount.text()?
+    );
 
-impl<'a> Budget<'a> {
-    fn parse(object: &'a Object) -> Option<Self> {
-        let mut fields = ["minAvailable", "maxUnavailable"].into_iter();
-        fields.find_map(|field| {
-            let amount = object.root.at(&["spec", field])?;
-            Some(Self { object, field, amount })
-        })
-    }
-
-    fn text(&self) -> &'a str {
-        self.amount.text().unwrap_or("")
-    }
-
-    /// Returns how many of the replicas can be evicted at the same time.
-    fn allowed_disruptions(&self, replicas: i64) -> Option<i64> {
-        let amount = resolve_count(self.text(), replicas)?;
-        Some(if self.field == "minAvailable" { replicas - amount } else { amount })
-    }
-
-    fn diagnostic(&self, replicas: i64) -> Diagnostic {
-        let Object { kind, name, .. } = self.object;
-        let (field, text) = (self.field, self.text());
-        RULE.diagnostic(format!(
-            "{kind} `{name}` allows no evictions: `{field}` is {text} and the pod count is \
-            {replicas}"
-        ))
-        .at(self.amount.span, "here")
-        // People protect a single pod in this way on purpose.
-        .with_severity(if replicas == 1 { Severity::Warning } else { RULE.severity })
-        .why("`kubectl drain` retries the eviction until it times out, so node upgrades fail")
-        .help("use `maxUnavailable: 1`")
-    }
-}
-
-/// Converts a number or a percentage of `total` to a pod count.
-fn resolve_count(amount: &str, total: i64) -> Option<i64> {
-    if !amount.ends_with('%') {
-        return amount.parse::<i32>().ok().map(i64::from);
-    }
-    let percent = f64::from(amount.trim_end_matches('%').parse::<u8>().ok()?);
-    Some((percent / 100.0 * total as f64).ceil() as i64)
+    // People protect a single pod in this way on purpose.
+    let severity = if replicas == 1 { Severity::Warning } else { RULE.severity };
+    Some(
+        RULE.diagnostic(message)
+            .at(amount.span, "here")
+            .with_severity(severity)
+            .why("`kubectl drain` retries the eviction until it times out, so node upgrades fail")
+            .help("use `maxUnavailable: 1`"),
+    )
 }

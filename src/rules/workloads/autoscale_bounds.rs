@@ -1,3 +1,4 @@
+use crate::k8s::manifests::autoscalers::{self, Autoscaler};
 use crate::k8s::manifests::kinds;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Object, Pods};
@@ -18,22 +19,11 @@ pub static RULE: Rule = Rule {
     ..rule!("autoscale-bounds")
 };
 
-/// The default `maxReplicaCount` of a ScaledObject. A HorizontalPodAutoscaler has no default.
-///
-/// Source: kedacore/keda, `defaultHPAMaxReplicas` in apis/keda/v1alpha1/scaledobject_types.go.
-const KEDA_MAX_REPLICAS: i64 = 100;
-
 const FIXED_SIZE: &str = "Kueue does not scale a StatefulSet, so added pods stay gated";
 
 fn check(cx: &Context, report: &mut Report) {
-    report.extend(
-        cx.of_kind(&[kinds::HORIZONTAL_POD_AUTOSCALER, kinds::SCALED_OBJECT])
-            .filter_map(|scaler| check_manifest(cx, scaler)),
-    );
-    report.extend(
-        cx.of_kind(&[kinds::HORIZONTAL_POD_AUTOSCALER, kinds::SCALED_OBJECT])
-            .filter_map(|scaler| stated_replicas(cx, scaler)),
-    );
+    report.extend(cx.of_kind(&autoscalers::KINDS).filter_map(|scaler| check_manifest(cx, scaler)));
+    report.extend(cx.of_kind(&autoscalers::KINDS).filter_map(|scaler| stated_replicas(cx, scaler)));
     for (id, workload, pool) in cx.workloads() {
         for (index, scale) in workload.autoscale().iter().enumerate() {
             Bounds { workload, scale, index }.check(cx, &cx.nodes.pods[id], pool, report);
@@ -201,8 +191,8 @@ impl Bounds<'_> {
 /// Checks an autoscaler in a user manifest.
 fn check_manifest(cx: &Context, scaler: &Object) -> Option<Diagnostic> {
     let spec = scaler.root.get_path("spec")?;
-    let target = scale_target(cx, scaler, spec)?;
-    if let Some(diagnostic) = check_queued_target(cx, scaler, spec, target) {
+    let target = scale_target(cx, scaler)?;
+    if let Some(diagnostic) = check_queued_target(cx, scaler, target) {
         return Some(diagnostic);
     }
 
@@ -210,12 +200,12 @@ fn check_manifest(cx: &Context, scaler: &Object) -> Option<Diagnostic> {
     let has_defaults = cx.of_kind(&[kinds::LIMIT_RANGE]).any(|range| range.home == scaler.home);
     match spec.all("metrics.*.resource").find(|metric| lacks_request(metric, scaled.pods)) {
         Some(share) if !has_defaults => Some(unrequested(scaler, scaled.object, share)),
-        _ => check_max_replicas(cx, scaler, spec, &scaled),
+        _ => check_max_replicas(cx, scaler, &scaled),
     }
 }
 
 fn stated_replicas(cx: &Context, scaler: &Object) -> Option<Diagnostic> {
-    let target = scale_target(cx, scaler, scaler.root.get_path("spec")?)?;
+    let target = scale_target(cx, scaler)?;
     let replicas = target.root.get_path("spec.replicas")?;
 
     // An export has the number that the autoscaler has set.
@@ -231,18 +221,14 @@ fn stated_replicas(cx: &Context, scaler: &Object) -> Option<Diagnostic> {
     )
 }
 
-fn scale_target<'a>(cx: &Context<'a>, scaler: &Object, spec: &Node) -> Option<&'a Object> {
-    let kind = spec.text_at(&["scaleTargetRef", "kind"]).unwrap_or("Deployment");
-    cx.visible_from(scaler, spec.str("scaleTargetRef.name")).find(|target| target.kind == kind)
+fn scale_target<'a>(cx: &Context<'a>, scaler: &Object) -> Option<&'a Object> {
+    let settings = Autoscaler::read(&*scaler.root)?;
+    let mut named = cx.visible_from(scaler, settings.target_name());
+    named.find(|target| target.kind == settings.target_kind())
 }
 
 /// Reports an autoscaler that can resize an object whose queue admits a fixed number of pods.
-fn check_queued_target(
-    cx: &Context,
-    scaler: &Object,
-    spec: &Node,
-    target: &Object,
-) -> Option<Diagnostic> {
+fn check_queued_target(cx: &Context, scaler: &Object, target: &Object) -> Option<Diagnostic> {
     let group = cx.manifest_pods().find(|group| std::ptr::eq(group.object, target))?;
     let is_queued =
         group.queue(cx).is_some() || target.root.label("kueue.x-k8s.io/queue-name").is_some();
@@ -252,13 +238,8 @@ fn check_queued_target(
 
     // Kueue supports zero replicas, so only another positive number is a problem.
     let size = group.pods.count;
-    let limit = |names: [&str; 2], default: i64| match names.iter().find_map(|name| spec.get(name))
-    {
-        Some(node) => node.as_str().parse().ok(),
-        None => Some(default),
-    };
-    let min = limit(["minReplicas", "minReplicaCount"], 1)?.max(1);
-    let max = limit(["maxReplicas", "maxReplicaCount"], KEDA_MAX_REPLICAS)?;
+    let settings = Autoscaler::read(&*scaler.root)?;
+    let (min, max) = (settings.minimum()?.max(1), settings.maximum()?);
     if min == size && max == size {
         return None;
     }
@@ -268,7 +249,7 @@ fn check_queued_target(
         count_of(size.max(1) as usize, "pod")
     );
     Some(
-        RULE.diagnostic_at(spec.span_at("scaleTargetRef"), message)
+        RULE.diagnostic_at(settings.spec.span_at("scaleTargetRef"), message)
             .why(FIXED_SIZE)
             .help("remove the autoscaler, or use a Deployment"),
     )
@@ -298,16 +279,9 @@ fn unrequested(scaler: &Object, target: &Object, share: &Node) -> Diagnostic {
         .help("add a request for the resource to every container")
 }
 
-fn check_max_replicas(
-    cx: &Context,
-    scaler: &Object,
-    spec: &Node,
-    group: &ManifestPods,
-) -> Option<Diagnostic> {
-    let (max, capacity) = (
-        spec.get_path("maxReplicas").or(spec.get_path("maxReplicaCount"))?,
-        cx.nodes.capacity_for(group.shape),
-    );
+fn check_max_replicas(cx: &Context, scaler: &Object, group: &ManifestPods) -> Option<Diagnostic> {
+    let max = Autoscaler::read(&*scaler.root)?.stated_maximum()?;
+    let capacity = cx.nodes.capacity_for(group.shape);
     if group.gpus() == 0 || group.may_grow(cx) || max.as_str().parse::<i64>().ok()? <= capacity {
         return None;
     }

@@ -6,12 +6,13 @@ use serde_json::json;
 
 use super::cluster::Running;
 use super::drains::Drain;
-use super::{Cause, Player, Remedy, Update};
+use super::{Cause, Player, Remedy};
 use crate::compare::reading::plan::Workload;
 use crate::compare::rollout::room::key;
 use crate::compare::rollout::stages::Stage;
 use crate::compare::rollout::{Action, Rollout};
 use crate::compare::{Change, ChangeKind, Impact};
+use crate::k8s::manifests::availability::Update;
 use crate::plan::nodes::placement::room::{self, Room};
 use crate::support::base::compact::{map_of, set_of};
 

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 use serde_json::json;
 
-pub(crate) use servers::{Servers, Update};
+pub(crate) use servers::Servers;
 
 use super::{Action, Rollout, Task, names};
 use crate::compare::reading::plan::Workload;

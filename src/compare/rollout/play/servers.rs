@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::writing::{Volumes, Writing};
+use crate::k8s::manifests::autoscalers::Autoscaler;
+use crate::k8s::manifests::availability::{self, Strategy, Update};
 use crate::k8s::manifests::bundled::Object;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::k8s::manifests::{selectors, templates};
@@ -36,38 +38,20 @@ pub(crate) struct Server {
     pub(super) max_unavailable: Value,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Update {
-    /// All old pods stop before a new pod is ready.
-    StopsAll,
-    /// An old pod stops only when an extra pod is ready.
-    NeedsSurge,
-    Rolls,
-}
-
 #[derive(Debug)]
 pub(super) struct Budget {
     /// Its name for `install/owned.sh`.
     pub key: String,
     pub max_unavailable: Value,
     pub min_available: Value,
+    limit: Option<availability::Budget>,
 }
 
 impl Budget {
-    /// How many of the pods may be unavailable. Kubernetes rounds both percentages up.
+    /// How many of the pods may be unavailable.
     pub fn allows(&self, pods: usize) -> usize {
-        match self.max_unavailable.is_null() {
-            true => pods.saturating_sub(share(&self.min_available, pods, true).unwrap_or(0)),
-            false => share(&self.max_unavailable, pods, true).unwrap_or(0),
-        }
+        self.limit.map_or(pods, |limit| limit.allowed_evictions(pods as i64).max(0) as usize)
     }
-}
-
-/// A number, or a percentage of `total`.
-fn share(value: &Value, total: usize, rounds_up: bool) -> Option<usize> {
-    let Some(text) = value.as_str() else { return value.as_u64().map(|number| number as usize) };
-    let percent: usize = text.strip_suffix('%')?.parse().ok()?;
-    Some(percent.saturating_mul(total).saturating_add(if rounds_up { 99 } else { 0 }) / 100)
 }
 
 /// The objects that refer to servers. The indices keep a namespace with many servers linear.
@@ -87,9 +71,9 @@ impl<'a> Neighbors<'a> {
             self.budgets.entry((namespace, first)).or_default().push(object);
         }
 
-        if let Some(target) = spec["scaleTargetRef"]["name"].as_str() {
-            let minimum = spec["minReplicas"].as_u64().or(spec["minReplicaCount"].as_u64());
-            self.minimums.insert([namespace, target], minimum.unwrap_or(1));
+        if let Some(scaler) = Autoscaler::read(&*object.value) {
+            let minimum = scaler.minimum().unwrap_or(1).max(0) as u64;
+            self.minimums.insert([namespace, scaler.target_name()], minimum);
         }
     }
 
@@ -104,6 +88,7 @@ impl<'a> Neighbors<'a> {
             key: format!("poddisruptionbudget/{namespace}/{}", found.name()),
             max_unavailable: found.spec()["maxUnavailable"].clone(),
             min_available: found.spec()["minAvailable"].clone(),
+            limit: availability::Budget::read(&*found.value),
         })
     }
 }
@@ -147,6 +132,8 @@ impl Server {
         let minimum = neighbors.minimums.get(&[object.namespace(), object.name()]).copied();
         let fewest = spec["replicas"].as_u64().unwrap_or(minimum.unwrap_or(1).max(1));
 
+        let strategy = Strategy::read(&*object.value, fewest as i64);
+
         let mut constraints = pod["topologySpreadConstraints"].items();
         let by_host = constraints.find(|constraint| {
             constraint["topologyKey"] == HOSTNAME
@@ -169,51 +156,8 @@ impl Server {
             }),
             has_own_volumes: spec["volumeClaimTemplates"].is_array(),
             writing: Writing::of(object, template, volumes),
-            update: Update::of(object, fewest as usize),
+            update: strategy.map_or(Update::Rolls, |strategy| strategy.update()),
             max_unavailable: spec["strategy"]["rollingUpdate"]["maxUnavailable"].clone(),
         })
-    }
-}
-
-impl Update {
-    fn of(object: &Object, replicas: usize) -> Self {
-        let spec = object.spec();
-        let (surge, unavailable) = match object.kind() {
-            "Deployment" if spec["strategy"]["type"] == "Recreate" => (0, replicas),
-            "Deployment" => Self::limits(
-                &spec["strategy"]["rollingUpdate"],
-                "25%".into(),
-                "25%".into(),
-                replicas,
-            ),
-            _ => Self::limits(
-                &spec["rolloutStrategy"]["rollingUpdateConfiguration"],
-                0.into(),
-                1.into(),
-                replicas,
-            ),
-        };
-
-        // Without a surge, the controller stops at least one pod.
-        match if surge == 0 { unavailable.max(1) } else { unavailable } {
-            _ if replicas == 0 => Self::Rolls,
-            0 => Self::NeedsSurge,
-            stopped if stopped < replicas => Self::Rolls,
-            _ if surge > 0 && object.kind() != "Deployment" => Self::Rolls,
-            _ => Self::StopsAll,
-        }
-    }
-
-    /// The extra and the unavailable pods of a rolling update, with the defaults of its kind.
-    fn limits(
-        settings: &Value,
-        surge: Value,
-        unavailable: Value,
-        replicas: usize,
-    ) -> (usize, usize) {
-        let surge = share(settings.get("maxSurge").unwrap_or(&surge), replicas, true);
-        let unavailable =
-            share(settings.get("maxUnavailable").unwrap_or(&unavailable), replicas, false);
-        (surge.unwrap_or(0), unavailable.unwrap_or(0))
     }
 }
