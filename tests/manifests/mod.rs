@@ -1,6 +1,7 @@
 //! User manifests, inside and outside a design.
 
 pub mod api_server;
+mod budgets;
 pub mod containers;
 pub mod documents;
 mod final_objects;

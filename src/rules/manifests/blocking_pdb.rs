@@ -1,5 +1,5 @@
 use crate::k8s::manifests::Object;
-use crate::k8s::manifests::autoscalers::Autoscaler;
+use crate::k8s::manifests::autoscalers::{self, Autoscaler};
 use crate::k8s::manifests::availability::Budget;
 use crate::k8s::manifests::kinds;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
@@ -42,8 +42,7 @@ fn replicas(cx: &Context, budget: &Object) -> i64 {
 
 /// The fewest pods that an autoscaler keeps, or 0 without one.
 fn min_replicas(cx: &Context, object: &Object) -> i64 {
-    let neighbors =
-        cx.of_kind(&[kinds::HORIZONTAL_POD_AUTOSCALER]).filter(|it| it.home == object.home);
+    let neighbors = cx.of_kind(&autoscalers::KINDS).filter(|it| it.home == object.home);
     let mut scalers = neighbors.filter_map(|neighbor| Autoscaler::read(&*neighbor.root));
     let scaler = scalers.find(|scaler| scaler.scales(&object.kind, &object.name));
     scaler.and_then(|scaler| scaler.minimum()).unwrap_or(0)
