@@ -38,9 +38,11 @@ pub mod cli {
 }
 
 pub mod compare {
-    pub use crate::compare::{Change, ChangeKind, Comparison, Impact, Loss, Side, compare};
+    pub use crate::compare::{
+        Change, ChangeKind, Comparison, Impact, Loss, Side, compare, patched,
+    };
     pub mod fields {
-        pub use crate::compare::fields::{Field, Path, Step, keys_of};
+        pub use crate::compare::fields::{Field, Path, Step, compare, keys_of, name};
     }
     pub mod impact {
         pub use crate::compare::impact::{facts, of_field};

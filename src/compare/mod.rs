@@ -222,16 +222,12 @@ pub enum ChangeKind {
         rows: Vec<Field>,
         /// The diff hunks. Empty if too many lines changed.
         pieces: Vec<Piece>,
-        /// The complete new text, if too many lines changed.
+        /// Whether too many lines changed.
         #[serde(skip)]
-        whole: Option<String>,
+        is_too_long: bool,
     },
     /// A derived file, such as a diagram or plan.json, changed. Its line diff is not useful.
-    Derived {
-        /// The new text.
-        #[serde(skip)]
-        text: String,
-    },
+    Derived,
 }
 
 /// A diff hunk.
@@ -249,11 +245,6 @@ pub struct Piece {
 
 fn as_lines<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_seq(text.lines())
-}
-
-/// Compares two bundles.
-pub fn compare(old: &Side, new: &Side) -> Result<Comparison, String> {
-    compare_with(old, new, Texts::Keep).map(|comparison| comparison.with_work([old, new]))
 }
 
 impl Comparison {
@@ -293,11 +284,9 @@ impl Comparison {
     }
 }
 
-/// Like [`compare`], but hides the values of Secrets, and omits the file contents that only
-/// [`Comparison::apply`] needs.
-#[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI prints reports"))]
-pub(crate) fn compare_for_report(old: &Side, new: &Side) -> Result<Comparison, String> {
-    let mut comparison = compare_with(old, new, Texts::Omit)?;
+/// Compares two bundles, and hides the values of Secrets.
+pub fn compare(old: &Side, new: &Side) -> Result<Comparison, String> {
+    let mut comparison = compare_files(old, new)?;
     for change in &mut comparison.changes {
         if change.fails() {
             change.measure();
@@ -307,14 +296,7 @@ pub(crate) fn compare_for_report(old: &Side, new: &Side) -> Result<Comparison, S
     Ok(comparison.with_work([old, new]))
 }
 
-/// Whether a change keeps the whole new text of a file that reports do not show.
-#[derive(Clone, Copy, PartialEq)]
-enum Texts {
-    Keep,
-    Omit,
-}
-
-fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, String> {
+fn compare_files(old: &Side, new: &Side) -> Result<Comparison, String> {
     let [before, after] = parallel::both(&[old, new], |side| side.plan());
     let (before, after) = (before?, after?);
     if let format @ 2.. = before.format.max(after.format) {
@@ -322,7 +304,7 @@ fn compare_with(old: &Side, new: &Side, texts: Texts) -> Result<Comparison, Stri
     }
     let maps = [old.provenance()?, new.provenance()?];
 
-    let mut changes = analyzer::changes(old, new, [&before, &after], &maps, texts)?;
+    let mut changes = analyzer::changes(old, new, [&before, &after], &maps)?;
     hand_over::release(&mut changes, [old, new], [&before, &after]);
     let objects =
         if changes.is_empty() { Default::default() } else { losses::read_objects([old, new])? };
@@ -432,20 +414,6 @@ impl Comparison {
         }
         out
     }
-
-    /// Applies the changes to the old objects and text files to produce the new versions.
-    pub fn apply(
-        &self,
-        objects: &mut BTreeMap<String, Value>,
-        texts: &mut BTreeMap<String, String>,
-    ) {
-        for change in &self.changes {
-            match &change.object {
-                Some(name) => change.apply_to_object(name, objects),
-                None => change.apply_to_text(texts),
-            }
-        }
-    }
 }
 
 impl Change {
@@ -516,38 +484,10 @@ impl Change {
     fn follows(&self, fact: &impact::Fact) -> bool {
         self.fact.is_some_and(|cause| cause.is(fact))
     }
-
-    fn apply_to_object(&self, name: &str, objects: &mut BTreeMap<String, Value>) {
-        match &self.what {
-            ChangeKind::Added { value } => drop(objects.insert(name.to_owned(), value.clone())),
-            ChangeKind::Removed => drop(objects.remove(name)),
-            ChangeKind::Fields { renamed_from, fields } => {
-                if let Some(mut value) = objects.remove(renamed_from.as_deref().unwrap_or(name)) {
-                    fields::apply(&mut value, fields);
-                    objects.insert(name.to_owned(), value);
-                }
-            }
-            ChangeKind::Lines { .. } | ChangeKind::Derived { .. } => {}
-        }
-    }
-
-    fn apply_to_text(&self, texts: &mut BTreeMap<String, String>) {
-        let old = texts.remove(&self.file);
-        let new = match &self.what {
-            ChangeKind::Added { value } => Some(value.as_str().unwrap_or("").to_owned()),
-            ChangeKind::Lines { whole: Some(text), .. } | ChangeKind::Derived { text } => {
-                Some(text.clone())
-            }
-            ChangeKind::Lines { pieces, .. } => old.map(|old| patched(&old, pieces)),
-            ChangeKind::Removed => None,
-            ChangeKind::Fields { .. } => old,
-        };
-        texts.extend(new.map(|new| (self.file.clone(), new)));
-    }
 }
 
 /// Applies diff hunks to `text`.
-pub(crate) fn patched(text: &str, pieces: &[Piece]) -> String {
+pub fn patched(text: &str, pieces: &[Piece]) -> String {
     let mut lines = lines_of(text);
     // Apply hunks in reverse order, so that earlier line numbers stay valid.
     for piece in pieces.iter().rev() {

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::round_trip::{Contents, apply_comparison};
 use crate::common::{
     Cache, EXAMPLES, StringMap, bundle_of, edited, example, proptest_cases, sample, some,
 };
@@ -302,9 +303,12 @@ fn applying_diff_reproduces_new_bundle() {
 
 /// Asserts that applying the reported changes to the old bundle produces the new bundle.
 fn assert_diff_applies(name: &str, old: &StringMap, new: &StringMap) {
-    let (mut objects, mut texts) = contents(old);
-    compare_bundles(old, new).apply(&mut objects, &mut texts);
-    let (expected, expected_texts) = contents(new);
+    let [mut made, wanted] =
+        [old, new].map(contents).map(|(objects, texts)| Contents { objects, texts });
+    apply_comparison(&compare_bundles(old, new), &mut made, &wanted);
+
+    let (Contents { objects, texts }, expected, expected_texts) =
+        (made, wanted.objects, wanted.texts);
     assert!(
         objects.keys().eq(expected.keys()),
         "{name}: {:?}",

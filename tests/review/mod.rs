@@ -21,6 +21,7 @@ mod pull_requests;
 mod reasons;
 pub mod revisions;
 mod rollouts;
+mod round_trip;
 mod spellings;
 mod teams;
 mod verdicts;

@@ -8,7 +8,7 @@ use super::edits::{self, Version};
 use super::sides::{LoadedSide, build_side};
 use super::{CompileArgs, options};
 use crate::compare::report::causes::Cause;
-use crate::compare::{Piece, compare_for_report, patched, pieces};
+use crate::compare::{Piece, compare, patched, pieces};
 use crate::generate::bundle;
 use crate::language::lang::outline::Outline;
 use crate::support::base::source::Changed;
@@ -120,7 +120,7 @@ impl Trials<'_> {
         let deployed = self.deployed.side();
         bundle::claims::retain(&mut compilation, deployed.texts);
         let built = build_side("", target.clone(), compilation).ok()?;
-        let results = compare_for_report(&deployed, &built.side()).ok()?.results();
+        let results = compare(&deployed, &built.side()).ok()?.results();
 
         let mut lines = edits::between(old, &outline).written;
         if lines.is_empty() && !results.is_empty() {

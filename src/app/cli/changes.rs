@@ -8,7 +8,7 @@ use super::diff::is_allowed;
 use super::helm::Helm;
 use super::sides::{Allowance, LoadedSide};
 use crate::compare::reading::charts;
-use crate::compare::{Comparison, Impact, Loss, Side, compare_for_report};
+use crate::compare::{Comparison, Impact, Loss, Side};
 
 /// The differences between two sides, and what is accepted of them.
 pub struct Changes {
@@ -120,11 +120,11 @@ impl Changes {
 /// Also returns why `--render` did not render some releases.
 fn compare(sides: [Side; 2], helm: &Helm) -> Result<(Comparison, Vec<String>), String> {
     if !helm.render {
-        return Ok((compare_for_report(&sides[0], &sides[1])?, Vec::new()));
+        return Ok((crate::compare::compare(&sides[0], &sides[1])?, Vec::new()));
     }
 
     let ([old, new], failures) = charts::rendered(sides.each_ref(), &|side, name, release| {
         helm.template(side, name, release)
     });
-    Ok((compare_for_report(&old.side(), &new.side())?, failures))
+    Ok((crate::compare::compare(&old.side(), &new.side())?, failures))
 }

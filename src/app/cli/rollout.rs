@@ -5,7 +5,7 @@ use clap::Args;
 use super::changes::Changes;
 use super::sides::{Sides, split_allowed_impacts};
 use super::{CompileArgs, Format, print_json, print_line};
-use crate::compare::{compare_for_report, rollout};
+use crate::compare::{compare, rollout};
 use crate::generate::project::Target;
 use crate::support::base::escape::shell_word;
 
@@ -64,7 +64,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         let sides = [&old.side(), &new.side()];
         let losses = changes.losses().cloned().collect();
         let mut comparison = match arguments.helm.render {
-            true => compare_for_report(sides[0], sides[1])?,
+            true => compare(sides[0], sides[1])?,
             false => changes.design,
         };
         comparison.losses = losses;

@@ -252,77 +252,13 @@ pub fn name(element: &Value, keys: &[&str]) -> Option<String> {
     Some(keys[1..].iter().filter_map(text).fold(first, |name, more| format!("{name}/{more}")))
 }
 
-/// Applies changes to the old value to produce the new value.
-pub fn apply(value: &mut Value, fields: &[Field]) {
-    // Stop at an unresolved path: it means that the changes belong to a different value.
-    let _ = fields.iter().try_for_each(|field| apply_field(value, field));
-}
-
-/// Applies one change. Returns `None` if its path does not exist.
-fn apply_field(value: &mut Value, field: &Field) -> Option<()> {
-    let Some((last, parents)) = field.path.0.split_last() else {
-        *value = field.new.clone().unwrap_or_default();
-        return Some(());
-    };
-    put(parents.iter().try_fold(value, child_mut)?, last, field.new.as_ref())
-}
-
-fn child_mut<'v>(at: &'v mut Value, step: &Step) -> Option<&'v mut Value> {
-    match step {
-        Step::Key(key) => Some(&mut at[key]),
-        Step::Place(index) => Some(&mut at[*index]),
-        Step::Element(keys, name, _) => {
-            let index = element_index(at, keys, name)?;
-            Some(&mut at[index])
-        }
-        Step::Order(_) => None,
-    }
-}
-
-fn element_index(list: &Value, keys: &[&str], id: &str) -> Option<usize> {
-    list.as_array()?.iter().position(|element| name(element, keys).as_deref() == Some(id))
-}
-
-/// Sets the child at `last`, or removes it if `new` is `None`.
-fn put(at: &mut Value, last: &Step, new: Option<&Value>) -> Option<()> {
-    match (last, new) {
-        (Step::Key(key), Some(new)) => at[key] = new.clone(),
-        (Step::Key(key), None) => drop(at.as_object_mut().map(|object| object.shift_remove(key))),
-        (Step::Place(index), new) => at[*index] = new.cloned().unwrap_or_default(),
-        (Step::Element(keys, name, _), new) => {
-            let index = element_index(at, keys, name);
-            put_element(at.as_array_mut()?, index, new);
-        }
-        (Step::Order(keys), new) => *at = sorted(at, keys, new),
-    }
-    Some(())
-}
-
-fn put_element(list: &mut Vec<Value>, index: Option<usize>, new: Option<&Value>) {
-    match (index, new) {
-        (Some(index), Some(new)) => list[index] = new.clone(),
-        (Some(index), None) => drop(list.remove(index)),
-        (None, new) => list.extend(new.cloned()),
-    }
-}
-
-/// Reorders a list to match the element names in `order`.
-fn sorted(list: &Value, keys: &[&str], order: Option<&Value>) -> Value {
-    let names = order.and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
-    names.filter_map(|name| Some(list[element_index(list, keys, name)?].clone())).collect()
-}
-
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
     use serde_json::json;
 
     fn paths(old: &Value, new: &Value) -> Vec<String> {
-        let fields = compare(old, new);
-        let mut patched = old.clone();
-        apply(&mut patched, &fields);
-        assert_eq!(&patched, new);
-        fields.iter().map(|field| field.path.to_string()).collect()
+        compare(old, new).iter().map(|field| field.path.to_string()).collect()
     }
 
     #[test]
@@ -378,15 +314,6 @@ pub(crate) mod tests {
                     .prop_map(|map| map.into_iter().collect::<serde_json::Map<_, _>>().into()),
             ]
         })
-    }
-
-    proptest::proptest! {
-        #[test]
-        fn what_is_told_makes_the_new_value_of_the_old_one(old in any_value(), new in any_value()) {
-            let mut made = old.clone();
-            apply(&mut made, &compare(&old, &new));
-            proptest::prop_assert_eq!(made, new);
-        }
     }
 
     #[test]

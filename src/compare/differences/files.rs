@@ -4,7 +4,7 @@ use super::fields::{self, Field};
 use super::objects::{self, Document};
 use super::scripts;
 use super::tables::Table;
-use crate::compare::{ChangeKind, Plan, Side, Texts, pieces};
+use crate::compare::{ChangeKind, Plan, Side, pieces};
 use crate::support::base::bundle_path::{BundlePath, PLAN};
 use crate::support::base::parallel;
 
@@ -36,7 +36,6 @@ pub(crate) enum Difference {
 pub(crate) fn compare<'a>(
     [old, new]: [&'a Side; 2],
     plans: [&Plan; 2],
-    texts: Texts,
 ) -> Result<Vec<File<'a>>, String> {
     let mut paths = Vec::from_iter(old.paths.union(&new.paths).map(String::as_str));
     paths.retain(|path| !METADATA_FILES.contains(path));
@@ -47,14 +46,11 @@ pub(crate) fn compare<'a>(
         let is_missing = before.is_none() && old.paths.contains(path);
 
         let place = BundlePath(path);
-        let mut difference = if place.workload().is_some() && place.holds_objects() {
+        let difference = if place.workload().is_some() && place.holds_objects() {
             applied_objects(path, old, new)?
         } else {
             difference(path, [before, after?], plans)?
         };
-        if texts == Texts::Omit {
-            difference.omit_text();
-        }
         Ok::<_, String>(File { path, difference, is_missing })
     };
 
@@ -80,17 +76,6 @@ fn read(side: &Side, age: &str, path: &str) -> Result<Option<String>, String> {
     Ok(text)
 }
 
-impl Difference {
-    fn omit_text(&mut self) {
-        if let Self::Text(
-            ChangeKind::Derived { text } | ChangeKind::Lines { whole: Some(text), .. },
-        ) = self
-        {
-            *text = String::new();
-        }
-    }
-}
-
 fn difference(
     path: &str,
     [old, new]: [Option<String>; 2],
@@ -108,9 +93,9 @@ fn difference(
         (Some(old), Some(text))
             if BundlePath(path).is_derived() || scripts::have_same_task(path, &old, &text) =>
         {
-            ChangeKind::Derived { text }
+            ChangeKind::Derived
         }
-        (Some(old), Some(text)) => lines(path, &old, text, plans),
+        (Some(old), Some(text)) => lines(path, &old, &text, plans),
     }))
 }
 
@@ -131,19 +116,19 @@ fn documents(path: &str, old: &str, new: &str) -> Result<Difference, String> {
     Ok(Difference::Documents { old: before, new: after })
 }
 
-fn lines(path: &str, old: &str, text: String, plans: [&Plan; 2]) -> ChangeKind {
+fn lines(path: &str, old: &str, text: &str, plans: [&Plan; 2]) -> ChangeKind {
     let table = Table::of(path);
     let rows = table.map_or_else(
-        || json_diff(path, old, &text).unwrap_or_default(),
-        |table| table.compare(old, &text, plans),
+        || json_diff(path, old, text).unwrap_or_default(),
+        |table| table.compare(old, text, plans),
     );
     if table.is_some() && rows.is_empty() {
         // The cables were only renumbered.
-        return ChangeKind::Derived { text };
+        return ChangeKind::Derived;
     }
-    match pieces(old, &text) {
-        Some(pieces) => ChangeKind::Lines { rows, pieces, whole: None },
-        None => ChangeKind::Lines { rows, pieces: Vec::new(), whole: Some(text) },
+    match pieces(old, text) {
+        Some(pieces) => ChangeKind::Lines { rows, pieces, is_too_long: false },
+        None => ChangeKind::Lines { rows, pieces: Vec::new(), is_too_long: true },
     }
 }
 

@@ -45,7 +45,7 @@ fn is_picture(change: &Change) -> bool {
     change.file.ends_with(".svg")
         && matches!(
             change.what,
-            ChangeKind::Derived { .. } | ChangeKind::Added { .. } | ChangeKind::Removed
+            ChangeKind::Derived | ChangeKind::Added { .. } | ChangeKind::Removed
         )
 }
 

@@ -216,7 +216,7 @@ fn details(kind: &ChangeKind, alike: bool) -> String {
         ChangeKind::Lines { pieces, .. } => diff(&changed_lines(pieces)),
         ChangeKind::Added { .. }
         | ChangeKind::Removed
-        | ChangeKind::Derived { .. }
+        | ChangeKind::Derived
         | ChangeKind::Fields { .. } => String::new(),
     }
 }

@@ -78,7 +78,7 @@ fn groups<'a>(changes: &[&'a Change]) -> Vec<Group<'a>> {
 fn is_derived(change: &Change) -> bool {
     let listed = |field: &Field| field.path.starts_with("resources");
     match &change.what {
-        ChangeKind::Derived { .. } => true,
+        ChangeKind::Derived => true,
         ChangeKind::Fields { fields, .. } => {
             change.path().is_kustomization() && fields.iter().all(listed)
         }
@@ -102,7 +102,7 @@ fn group_key(change: &Change) -> String {
         // The file name is enough to identify a table.
         ChangeKind::Lines { rows, .. } if !rows.is_empty() => String::new(),
         ChangeKind::Lines { pieces, .. } => texts(pieces),
-        ChangeKind::Derived { .. } => String::new(),
+        ChangeKind::Derived => String::new(),
     };
     format!("{} {what}", kind_or_file_name(change))
 }

@@ -32,7 +32,7 @@ pub(crate) fn hide_in_change(change: &mut Change) {
                 }
             }
         }
-        ChangeKind::Removed | ChangeKind::Derived { .. } => {}
+        ChangeKind::Removed | ChangeKind::Derived => {}
     }
 
     // A template is not YAML, and a hunk does not show whether it is in a Secret.

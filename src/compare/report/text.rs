@@ -176,7 +176,7 @@ impl TextWriter {
             ChangeKind::Lines { pieces, .. } => self.changed(&changed_lines(pieces)),
             ChangeKind::Added { .. }
             | ChangeKind::Removed
-            | ChangeKind::Derived { .. }
+            | ChangeKind::Derived
             | ChangeKind::Fields { .. } => {}
         }
     }

@@ -63,7 +63,7 @@ impl Change {
                     && self.why.is_some()
                     && !self.file.ends_with(".json")
             }
-            ChangeKind::Added { .. } | ChangeKind::Removed | ChangeKind::Derived { .. } => false,
+            ChangeKind::Added { .. } | ChangeKind::Removed | ChangeKind::Derived => false,
         }
     }
 }

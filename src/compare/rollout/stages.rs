@@ -123,7 +123,7 @@ fn is_fixed_volume(change: &Change) -> bool {
 
 fn needs_no_action(change: &Change) -> bool {
     let is_removed = change.what == ChangeKind::Removed;
-    matches!(change.what, ChangeKind::Derived { .. })
+    matches!(change.what, ChangeKind::Derived)
         || is_removed && change.path().is_kustomization()
         // The hosts of the two plans decide which Nodes leave.
         || is_removed && change.is(kinds::NODE)

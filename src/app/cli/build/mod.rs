@@ -18,7 +18,7 @@ use super::sides::{Allowance, load_bundle, split_allowed_impacts};
 use super::upgrade::{Compared, Upgrade};
 use super::{CompileArgs, lock, print_json, print_line, print_with, progress, writing};
 use crate::compare::report::text;
-use crate::compare::{Side, compare_for_report};
+use crate::compare::{Side, compare};
 use crate::generate::bundle::{Part, has_mode};
 use crate::generate::lower::Artifacts;
 use crate::generate::project::{self, Target};
@@ -443,7 +443,7 @@ fn staleness(
         Detail::Summary => String::new(),
         Detail::Differences => {
             let new_side = Side { paths: new.keys().cloned().collect(), texts: &new };
-            match compare_for_report(&old, &new_side) {
+            match compare(&old, &new_side) {
                 Ok(comparison) => text::text(&comparison, false),
                 Err(fault) => fault,
             }

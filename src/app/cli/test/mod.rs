@@ -13,7 +13,7 @@ use super::options::options;
 use super::sides::load_bundle;
 use super::{CompileArgs, paths_in, print_line};
 use crate::compare::report::text;
-use crate::compare::{Side, compare_for_report};
+use crate::compare::{Side, compare};
 use crate::generate::bundle::Part;
 use crate::generate::project::{self, Target};
 use crate::generate::{Compilation, bundle, lower};
@@ -311,7 +311,7 @@ fn snapshot(
 
     let [old, new] =
         [&old, &new].map(|texts| Side { paths: texts.keys().cloned().collect(), texts });
-    let comparison = compare_for_report(&old, &new)?;
+    let comparison = compare(&old, &new)?;
     if comparison.changes.is_empty() && comparison.cluster.is_empty() {
         return Ok(None);
     }

@@ -29,7 +29,7 @@ use crate::compare::differences::{machines, rail_policies};
 use crate::compare::impact::{self};
 use crate::compare::reading::charts;
 use crate::compare::reading::provenance::{Override, Provenance};
-use crate::compare::{Alias, Change, ChangeKind, Impact, Plan, Side, Texts, Touched};
+use crate::compare::{Alias, Change, ChangeKind, Impact, Plan, Side, Touched};
 use crate::k8s::manifests::identity::ObjectId;
 use crate::k8s::manifests::kinds;
 use crate::language::design::distributions::K3S_CLASS;
@@ -51,7 +51,6 @@ pub(crate) fn changes(
     new: &Side,
     [before, after]: [&Plan; 2],
     maps: &[Provenance; 2],
-    texts: Texts,
 ) -> Result<Vec<Change>, String> {
     let scope = scope::Scope::new(before, [old, new]);
     let controllers = [old, new].map(Side::controller);
@@ -113,7 +112,7 @@ pub(crate) fn changes(
     {
         analyzer.setting(Setting::Release(release), field, [&old, &new], fact);
     }
-    analyzer.files(files::compare([old, new], [before, after], texts)?);
+    analyzer.files(files::compare([old, new], [before, after])?);
 
     // A new cluster has nothing that could be disturbed. A bundle with an emptied index is not new.
     let is_damaged =
@@ -744,7 +743,7 @@ impl ImpactAnalyzer<'_> {
                 let rows = rows.iter().filter(|row| !is_inert(row));
                 rows.fold(None, |worst, row| worse(worst, Some(rule_of(row).unwrap_or(UNKNOWN))))
             }
-            ChangeKind::Lines { pieces, whole: None, .. }
+            ChangeKind::Lines { pieces, is_too_long: false, .. }
                 if pieces
                     .iter()
                     .all(|piece| differs_in_comments(path, [&piece.old, &piece.new])) =>
@@ -754,7 +753,7 @@ impl ImpactAnalyzer<'_> {
             ChangeKind::Lines { .. } | ChangeKind::Fields { .. } => {
                 Some(impact::of_text(path).unwrap_or(UNKNOWN))
             }
-            ChangeKind::Derived { .. } => None,
+            ChangeKind::Derived => None,
         };
 
         let devices = match &kind {
