@@ -614,7 +614,7 @@ fn record_differences(cases: &[(usize, &Case)], results: &[Built]) -> Vec<String
         if earlier.is_empty() {
             earlier.extend(["starter"].iter().chain(EXAMPLES).map(|name| Record::example(name)));
         } else {
-            earlier.extend(super::examples::COMMITTED_BUNDLES.map(Record::example));
+            earlier.extend(records::BASES.map(Record::example));
         }
         differences.extend(record(*id).difference(&earlier));
     }

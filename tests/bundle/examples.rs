@@ -5,7 +5,7 @@ use aic::internal::design::FabricId;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::bundle::records::Record;
+use crate::bundle::records::{BASES, Record};
 use crate::common::{
     EXAMPLES, StringMap, assert_file, build_bundle, build_file, bundle_of, edited, example,
     numbers, some,
@@ -40,48 +40,48 @@ fn problems(c: &Compilation) -> Vec<String> {
         .collect()
 }
 
-/// Examples whose full bundle is committed for readers: on-premises, small and cloud. The other
-/// examples have a file listing, and a record in `tests/data/bundles`.
-pub const COMMITTED_BUNDLES: [&str; 3] = ["starter", "atlas", "eks"];
+/// The example whose full bundle is committed for readers. The other examples have a file listing,
+/// and a record in `tests/data/bundles`.
+const COMMITTED_BUNDLE: &str = "layer";
 
 #[test]
 fn examples_match_their_records() {
-    let mut earlier = Vec::from(COMMITTED_BUNDLES.map(Record::example));
     let mut differences = Vec::new();
-    for name in EXAMPLES.iter().filter(|name| !COMMITTED_BUNDLES.contains(name)) {
+    let mut check = |name: &str, earlier: &[Record]| {
         let files = bundle_of(name);
         assert_file(format!("examples/{name}/bundle.txt"), &bundle_listing(files));
-        let record = Record { name, files };
-        differences.extend(record.difference(&earlier));
-        earlier.push(record);
+        differences.extend(Record { name, files }.difference(earlier));
+    };
+
+    let mut earlier = Vec::new();
+    for name in BASES {
+        check(name, &[&earlier[..], &[Record::example(COMMITTED_BUNDLE)]].concat());
+        earlier.push(Record::example(name));
+    }
+    for name in EXAMPLES.iter().filter(|name| !BASES.contains(name)) {
+        if *name != COMMITTED_BUNDLE {
+            check(name, &earlier);
+        }
+        earlier.push(Record::example(name));
     }
     assert!(differences.is_empty(), "{}", differences.join("\n"));
 }
 
-/// To regenerate the bundles, run `.ci/record examples::`.
+/// To regenerate the bundle, run `.ci/record examples::`.
 #[test]
-fn examples_match_committed_bundles() {
-    let update = std::env::var("UPDATE_BUNDLES").is_ok();
-    for name in COMMITTED_BUNDLES {
-        let (folder, files) = (root().join("examples").join(name), bundle_of(name));
-        if update {
-            let c = compile(&folder, "cluster.aic");
-            aic::internal::bundle::write(
-                &folder.join("build"),
-                &aic::internal::bundle::render(aic::internal::lower::lower(&c), &c),
-                &c,
-            )
-            .unwrap();
-        }
-        let index = std::fs::read_to_string(folder.join("build/.aic-files")).unwrap();
-        assert_eq!(
-            index.lines().collect::<Vec<_>>(),
-            files.keys().map(String::as_str).collect::<Vec<_>>(),
-            "{name}: files"
-        );
-        for (path, text) in files {
-            assert_file(folder.join("build").join(path), text);
-        }
+fn the_committed_bundle_is_current() {
+    let (folder, files) =
+        (root().join("examples").join(COMMITTED_BUNDLE), bundle_of(COMMITTED_BUNDLE));
+    if std::env::var("UPDATE_BUNDLES").is_ok() {
+        let c = compile(&folder, "cluster.aic");
+        let rendered = aic::internal::bundle::render(aic::internal::lower::lower(&c), &c);
+        aic::internal::bundle::write(&folder.join("build"), &rendered, &c).unwrap();
+    }
+
+    let index = std::fs::read_to_string(folder.join("build/.aic-files")).unwrap();
+    assert_eq!(Vec::from_iter(index.lines()), Vec::from_iter(files.keys()));
+    for (path, text) in files {
+        assert_file(folder.join("build").join(path), text);
     }
 }
 

@@ -1,6 +1,6 @@
 //! Records a bundle as the lines in which it differs from bundles that are already recorded. A
-//! change that all bundles share then appears only once. Records omit pages and pictures, which the
-//! committed bundles cover.
+//! change that all bundles share then appears only once. Only the bases record their pages and
+//! pictures.
 
 use std::path::Path;
 
@@ -10,6 +10,9 @@ use similar::{Algorithm, DiffTag};
 use crate::common::{EXAMPLES, StringMap, bundle_of, digest, recorded};
 
 const DIRECTORY: &str = "tests/data/bundles";
+
+/// The examples to which the other records refer: small, on premises and in a cloud.
+pub const BASES: [&str; 3] = ["starter", "atlas", "eks"];
 
 /// A longer list of removed lines only repeats the other record, so it is replaced with its length.
 const MOST_REMOVED: usize = 30;
@@ -43,7 +46,7 @@ impl<'a> Record<'a> {
         // The first of the files whose paths differ only in numbers.
         let mut siblings = FxHashMap::<String, Candidate>::default();
         for (path, text) in self.files {
-            if !is_recorded(path) || base.files.get(path) == Some(text) {
+            if !self.includes(path) || base.files.get(path) == Some(text) {
                 continue;
             }
 
@@ -56,11 +59,15 @@ impl<'a> Record<'a> {
         }
 
         let absent =
-            base.files.keys().filter(|path| is_recorded(path) && !self.files.contains_key(*path));
+            base.files.keys().filter(|path| self.includes(path) && !self.files.contains_key(*path));
         out.extend(absent.map(|path| format!("=== {path}: absent\n")));
 
         let path = Path::new(DIRECTORY).join(format!("{}.txt", self.name));
         recorded::difference(&path, &out, "UPDATE_BUNDLES")
+    }
+
+    fn includes(self, path: &str) -> bool {
+        BASES.contains(&self.name) || !path.ends_with(".md") && !path.ends_with(".svg")
     }
 
     /// The file at `path`, or else the first with that name.
@@ -83,10 +90,6 @@ pub fn unused(variants: &[String]) -> Vec<String> {
         }
     }
     reports
-}
-
-fn is_recorded(path: &str) -> bool {
-    !path.ends_with(".md") && !path.ends_with(".svg")
 }
 
 /// Describes a file by the most similar candidate. The digest covers the lines that the record

@@ -1,4 +1,0 @@
-controller:
-  replicaCount: 2
-inferenceExtension:
-  enabled: false
