@@ -23,6 +23,7 @@ pub(crate) mod security;
 pub mod selectors;
 pub(crate) mod spelling;
 pub(crate) mod templates;
+pub(crate) mod tolerations;
 pub(crate) mod tree;
 pub mod validate;
 pub(crate) mod volumes;

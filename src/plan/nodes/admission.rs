@@ -11,6 +11,7 @@ use super::queues::namespaces::DEFAULT_QUEUE;
 use super::queues::namespaces::DefaultQueue;
 use super::{NodeTaint, Nodes, is_discovered_label, runtime};
 use crate::k8s::manifests::pods::requests_of;
+use crate::k8s::manifests::tolerations::Taint;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Object, Pods};
 use crate::language::design::devices::{Discovered, Gpus};
@@ -294,16 +295,8 @@ pub(crate) fn untolerated<'t>(
 }
 
 pub(crate) fn tolerates(spec: &Node, taint: &NodeTaint) -> bool {
-    spec.list(&["tolerations"]).iter().any(|toleration| covers(toleration, taint))
-}
-
-/// Whether a toleration matches a taint.
-fn covers(toleration: &Node, taint: &NodeTaint) -> bool {
-    let text = |field: &str| Some(toleration.str(field)).filter(|text| !text.is_empty());
-    let exists = text("operator") == Some("Exists");
-    text("key").map_or(exists, |key| key == taint.key)
-        && text("effect").is_none_or(|effect| effect == taint.effect)
-        && (exists || text("value").unwrap_or("") == taint.value.as_deref().unwrap_or(""))
+    let value = taint.value.as_deref().unwrap_or_default();
+    Taint { key: &taint.key, value, effect: taint.effect }.toleration_in(spec).is_some()
 }
 
 /// The domains of the label keys that cloud providers set.

@@ -10,10 +10,11 @@ use crate::generate::lower::kubernetes::workloads::release::{
     WORKLOADS, annotation_pointer, writes,
 };
 use crate::generate::lower::recoveries::recoveries;
+use crate::k8s::manifests::templates;
 use crate::language::design::Capability;
 use crate::plan::nodes::placement::restart::Owner;
 use crate::plan::simulate::failures::recovery::{
-    Obstacle, OnGpuFault, Recovery, Row, is_annotated, pod_templates,
+    Obstacle, OnGpuFault, Recovery, Row, is_annotated,
 };
 use crate::support::base::escape::code;
 use crate::support::base::names::some_of;
@@ -155,7 +156,7 @@ pub(super) fn release(c: &Compilation, artifacts: &Artifacts) -> String {
     let (kind, name) = (kind.unwrap_or_default(), name.unwrap_or_default());
     out += " To make a job wait for a fence instead, add a patch like this:\n\n```aic\n";
     out += &format!("patch wait_for_fence {{\n  target = \"{kind}/{name}\"\n  json = [\n");
-    for template in pod_templates(object) {
+    for template in templates::pointers(object) {
         let path = annotation_pointer(&template);
         out += &format!("    {{ op = \"remove\", path = \"{path}\" }},\n");
     }

@@ -6,7 +6,8 @@ use super::patches::Change;
 use crate::generate::Compilation;
 use crate::generate::lower::kubernetes::workloads::release::{WORKLOADS, obstacle, writes};
 use crate::generate::lower::{Artifacts, Content};
-use crate::plan::simulate::failures::recovery::{RELEASE, is_annotated, pod_templates};
+use crate::k8s::manifests::templates;
+use crate::plan::simulate::failures::recovery::{RELEASE, is_annotated};
 
 /// Removes the annotation from the jobs to which a patch has added an unsafe volume, and from the
 /// writers whose pods it has resized, because those may now fit on one host.
@@ -34,7 +35,7 @@ pub(in crate::generate::lower) fn withdraw(
 }
 
 fn remove_annotations(object: &mut Value) {
-    for pointer in pod_templates(object) {
+    for pointer in templates::pointers(object) {
         let annotations = object.pointer_mut(&format!("{pointer}/metadata/annotations"));
         if let Some(annotations) = annotations.and_then(Value::as_object_mut) {
             annotations.shift_remove(RELEASE);

@@ -3,6 +3,8 @@
 use rustc_hash::FxHashMap;
 use serde_json::Value;
 
+use crate::k8s::manifests::templates;
+use crate::k8s::manifests::tolerations::Taint;
 use crate::language::design::health;
 use crate::plan::nodes::PodShape;
 use crate::plan::nodes::resources::is_gpu;
@@ -213,24 +215,16 @@ fn with_volumes(design: &Design, claims: &Claims, user: &User, recovery: Recover
 }
 
 fn pod_specs(object: &Value) -> Vec<&Value> {
-    let templates = pod_templates(object).into_iter();
+    let templates = templates::pointers(object).into_iter();
     templates.filter_map(|pointer| Some(&object.pointer(&pointer)?["spec"])).collect()
-}
-
-/// The first toleration of a pod that covers a taint without a value. Kubernetes uses no other.
-pub(crate) fn toleration<'a>(spec: &'a Value, key: &str, effect: &str) -> Option<&'a Value> {
-    items(&spec["tolerations"]).find(|toleration| {
-        let text = |field: &str| toleration[field].as_str().unwrap_or_default();
-        let has_value = text("operator") != "Exists" && !text("value").is_empty();
-        let covers_all = text("key").is_empty() && text("operator") == "Exists";
-        (covers_all || text("key") == key && !has_value) && ["", effect].contains(&text("effect"))
-    })
 }
 
 /// A cloud provider deletes the pods with their Node, whatever they tolerate.
 fn of_tolerations(design: &Design, specs: &[&Value]) -> Recovery {
     let stays = |spec: &Value, key| {
-        toleration(spec, key, "NoExecute").is_some_and(|it| it["tolerationSeconds"].is_null())
+        Taint::without_value(key, "NoExecute")
+            .toleration_in(spec)
+            .is_some_and(|it| it["tolerationSeconds"].is_null())
     };
     let of_spec = |spec: &&Value| match (stays(spec, UNREACHABLE), stays(spec, OUT_OF_SERVICE)) {
         (false, _) => Recovery::Automatic,
@@ -272,8 +266,9 @@ fn on_gpu_fault(
     }
 
     let is_watched = !pools.is_empty() && pools.iter().all(|pool| design.watches_gpus(*pool));
-    let tolerates =
-        specs.iter().any(|spec| toleration(spec, health::TAINT, "NoSchedule").is_some());
+    let tolerates = specs.iter().any(|spec| {
+        Taint::without_value(health::TAINT, "NoSchedule").toleration_in(*spec).is_some()
+    });
     if is_watched && !tolerates { OnGpuFault::Moves } else { OnGpuFault::Returns }
 }
 
@@ -328,27 +323,11 @@ fn of_job_set(spec: &Value) -> Recovery {
 
 /// Whether every pod template of an object has [`RELEASE`].
 pub(crate) fn is_annotated(object: &Value) -> bool {
-    let templates = pod_templates(object);
+    let templates = templates::pointers(object);
     let is_set = |pointer: &String| {
         object.pointer(pointer).is_some_and(|it| it["metadata"]["annotations"][RELEASE] == "true")
     };
     !templates.is_empty() && templates.iter().all(is_set)
-}
-
-/// The JSON pointers of the pod templates in an object of any kind.
-pub(crate) fn pod_templates(object: &Value) -> Vec<String> {
-    if object["spec"]["containers"].is_array() {
-        return vec![String::new()];
-    }
-
-    let mut pointers = Vec::new();
-    for (key, child) in object.as_object().into_iter().flatten() {
-        pointers.extend(pod_templates(child).iter().map(|rest| format!("/{key}{rest}")));
-    }
-    for (index, child) in items(object).enumerate() {
-        pointers.extend(pod_templates(child).iter().map(|rest| format!("/{index}{rest}")));
-    }
-    pointers
 }
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> {

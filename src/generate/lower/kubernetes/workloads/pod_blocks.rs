@@ -6,11 +6,10 @@ use serde_json::{Value, json};
 
 use super::template::Template;
 use crate::generate::lower::object::Document;
-use crate::k8s::manifests::pod_block;
 use crate::k8s::manifests::tree::Tree as _;
+use crate::k8s::manifests::{pod_block, templates};
 use crate::language::design::Workload;
 use crate::plan::nodes::resources::is_gpu;
-use crate::support::base::escape::pointer_segment;
 
 /// Each merged value gets the line of its block as its source.
 pub(super) fn merge(template: &Template, part: &Workload, document: &mut Document) {
@@ -20,7 +19,7 @@ pub(super) fn merge(template: &Template, part: &Workload, document: &mut Documen
     }
 
     let before = document.value.clone();
-    let specs = pod_specs(&before, "");
+    let specs = Vec::from_iter(templates::pointers(&before).into_iter().map(|it| it + "/spec"));
     for spec in &specs {
         for block in &blocks {
             let Some(value) = document.value.pointer_mut(spec) else { continue };
@@ -88,22 +87,6 @@ pub(super) fn merged_container(part: &Workload, container: Container) -> Contain
         env_from: Option::deserialize(&merged["envFrom"]).unwrap_or_default(),
         ..container
     }
-}
-
-/// The JSON pointers of the `spec` of each pod template.
-fn pod_specs(value: &Value, pointer: &str) -> Vec<String> {
-    if value["spec"]["containers"].is_array() {
-        return vec![format!("{pointer}/spec")];
-    }
-
-    let mut all = Vec::new();
-    for (key, inner) in value.fields() {
-        all.extend(pod_specs(inner, &format!("{pointer}/{}", pointer_segment(key))));
-    }
-    for (index, inner) in value.items().enumerate() {
-        all.extend(pod_specs(inner, &format!("{pointer}/{index}")));
-    }
-    all
 }
 
 /// The pointer of a comment can also select a list's item by its name.

@@ -8,13 +8,13 @@ use serde_json::{Value, json};
 
 use crate::generate::Compilation;
 use crate::generate::lower::object::Document;
+use crate::k8s::manifests::templates;
+use crate::k8s::manifests::tolerations::Taint;
 use crate::language::design::drivers::Transport;
 use crate::language::design::{Addition, Design, HostId, Storage, Volume, Workload};
 use crate::plan::addons::operators::kueue;
 use crate::plan::nodes::PodShape;
-use crate::plan::simulate::failures::recovery::{
-    Obstacle, RELEASE, UNREACHABLE, pod_templates, toleration,
-};
+use crate::plan::simulate::failures::recovery::{Obstacle, RELEASE, UNREACHABLE};
 use crate::support::base::compact::set_of;
 use crate::support::base::escape::pointer_segment;
 
@@ -30,7 +30,7 @@ pub(super) fn mark(c: &Compilation, job: &Workload, document: &mut Document) {
         return;
     }
 
-    for pointer in pod_templates(&document.value) {
+    for pointer in templates::pointers(&document.value) {
         if let Some(template) = document.value.pointer_mut(&pointer) {
             annotate(template);
             shorten_tolerations(&mut template["spec"]);
@@ -66,7 +66,7 @@ const TOLERATION_SECONDS: u32 = 110;
 /// Replaces the default of five minutes, unless the design states a toleration.
 fn shorten_tolerations(spec: &mut Value) {
     for key in [UNREACHABLE, "node.kubernetes.io/not-ready"] {
-        if toleration(spec, key, "NoExecute").is_some() {
+        if Taint::without_value(key, "NoExecute").toleration_in(&*spec).is_some() {
             continue;
         }
 
@@ -89,7 +89,7 @@ pub(crate) fn annotation_pointer(template: &str) -> String {
 pub(crate) fn obstacle(c: &Compilation, job: &Workload, object: &Value) -> Option<Obstacle> {
     let design = &c.design;
     let mut written = Vec::new();
-    for pointer in pod_templates(object) {
+    for pointer in templates::pointers(object) {
         let Some(spec) = object.pointer(&format!("{pointer}/spec")) else { continue };
         for volume in spec["volumes"].as_array().into_iter().flatten() {
             if may_be_exclusive(design, volume) {
@@ -191,7 +191,7 @@ fn may_be_exclusive(design: &Design, volume: &Value) -> bool {
 
 /// Whether the pods of `object` can write to a volume that other pods see.
 pub(crate) fn writes(object: &Value) -> bool {
-    let specs = pod_templates(object).into_iter();
+    let specs = templates::pointers(object).into_iter();
     let mut specs = specs.filter_map(|pointer| object.pointer(&format!("{pointer}/spec")));
     specs.any(|spec| {
         spec["volumes"].as_array().into_iter().flatten().any(|it| is_writable(spec, it))
