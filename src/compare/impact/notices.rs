@@ -8,6 +8,7 @@ use crate::compare::Plan;
 use crate::compare::differences::fields::Field;
 use crate::compare::differences::objects::{Object, kind_of};
 use crate::k8s::manifests::bundled;
+use crate::k8s::manifests::tree::Tree as _;
 use crate::plan::nodes::resources::is_gpu;
 
 struct Notice {
@@ -289,7 +290,7 @@ pub fn of_added(
     neighbors: impl Fn() -> Vec<bundled::Object>,
 ) -> Option<&'static str> {
     if kind_of(&object.value) == "ClusterIssuer"
-        && object.value["spec"]["acme"].to_string().contains("http01")
+        && !object.value.find("spec.acme.solvers.*.http01").is_empty()
     {
         return Some(
             "no certificate is issued unless the ACME server reaches the gateway's port 80",
@@ -299,10 +300,11 @@ pub fn of_added(
         return None;
     }
 
-    let secret = object.value["spec"]["secretName"].to_string();
-    let is_in_use = neighbors()
-        .iter()
-        .any(|old| old.kind() == "Gateway" && old.spec().to_string().contains(&secret));
+    let secret = object.value["spec"]["secretName"].as_str()?;
+    let is_in_use = neighbors().iter().any(|old| {
+        old.kind() == "Gateway"
+            && old.spec().holds("listeners.*.tls.certificateRefs.*.name", secret)
+    });
     is_in_use.then_some(OVERWRITES_SECRET)
 }
 

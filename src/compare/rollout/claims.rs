@@ -8,7 +8,7 @@ use crate::compare::differences::allocators;
 use crate::compare::reading::plan::Host;
 use crate::compare::{Change, Impact, Side};
 use crate::k8s::manifests::identity::ObjectId;
-use crate::k8s::manifests::kinds;
+use crate::k8s::manifests::{kinds, references};
 use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 use crate::support::versions::NVIDIA_DRA;
@@ -33,11 +33,14 @@ impl ClaimUser {
                 continue;
             }
 
-            let reference = format!("\"resourceClaimTemplateName\":\"{template}\"");
+            let names_template = |object: &serde_json::Value| {
+                let mut targets = references::find(object, None).into_iter();
+                targets.any(|it| it.kind == "ResourceClaimTemplate" && *it.name == template)
+            };
 
             // The pod template of a TrainJob is in its runtime.
             for object in new.objects(&change.file).iter().map(|object| &*object.value) {
-                if object["kind"] == "TrainJob" || object.to_string().contains(&reference) {
+                if object["kind"] == "TrainJob" || names_template(object) {
                     users.extend(Self::new(object));
                 }
             }

@@ -192,7 +192,13 @@ fn is_nameless_template(c: &Compilation, document: &Document) -> bool {
     let first_pod = format!("-0.{}", object["metadata"]["name"].as_str().unwrap_or_default());
     super::is_job(object.string_of("apiVersion"), object.string_of("kind"))
         && c.design.workloads.iter().any(is_template)
-        && !object["spec"].to_string().contains(&first_pod)
+        && !has_text(&object["spec"], &first_pod)
+}
+
+/// A host name can be part of any variable or argument.
+fn has_text(value: &Value, text: &str) -> bool {
+    let mut children = value.fields().map(|(_, child)| child).chain(value.items());
+    value.string().contains(text) || children.any(|child| has_text(child, text))
 }
 
 fn patched(
