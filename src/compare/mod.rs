@@ -26,7 +26,7 @@ use differences::subject::{Setting, Subject};
 pub use differences::{fields, objects};
 pub use impact::Impact;
 pub use impact::scope::Touched;
-use impact::{analyzer, disks, hand_over, host_networks};
+use impact::{analyzer, disks, hand_over};
 pub use losses::Loss;
 pub(crate) use losses::Topic;
 #[cfg(not(target_arch = "wasm32"))]
@@ -36,7 +36,7 @@ pub use reading::plan::Plan;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use report::secrets::hide;
 
-use crate::generate::lower::provision::{self, InstallPlan};
+use crate::generate::lower::provision::InstallPlan;
 use crate::k8s::manifests::identity::ObjectId;
 use crate::k8s::manifests::kinds::GroupKind;
 use crate::support::base::bundle_path::BundlePath;
@@ -59,9 +59,6 @@ pub struct Comparison {
     /// The install plan of the new bundle. It is empty if the platform manages the hosts.
     #[serde(skip)]
     install: InstallPlan,
-    /// The steps of the old bundle's install plan.
-    #[serde(skip)]
-    installed: Vec<provision::Step>,
     #[serde(skip)]
     after: Plan,
     /// The GitOps controller of the new bundle.
@@ -73,49 +70,7 @@ pub struct Comparison {
     #[serde(skip)]
     disks: Vec<disks::DiskChange>,
     #[serde(skip)]
-    moved_cables: Vec<String>,
-    #[serde(skip)]
-    wider_subnets: Vec<String>,
-    #[serde(skip)]
-    manual_ports: Vec<[String; 3]>,
-    #[serde(skip)]
-    switch_links: rollout::SwitchLinks,
-    #[serde(skip)]
-    breakouts: rollout::Breakouts,
-    /// The images that the new bundle first needs in a registry mirror.
-    #[serde(skip)]
-    unmirrored: Vec<String>,
-    #[serde(skip)]
-    prerequisites: rollout::Prerequisites,
-    #[serde(skip)]
-    eks_steps: rollout::EksSteps,
-    #[serde(skip)]
-    site_steps: rollout::SiteSteps,
-    #[serde(skip)]
-    address_holders: Vec<ObjectId>,
-    #[serde(skip)]
-    host_networks: Vec<host_networks::HostChange>,
-    /// Whether the new bundle has the script that labels nodes.
-    #[serde(skip)]
-    labels_nodes: bool,
-    #[serde(skip)]
-    label_steps: rollout::LabelSteps,
-    #[serde(skip)]
-    addon_steps: rollout::AddonSteps,
-    #[serde(skip)]
-    old_releases: rollout::OldReleases,
-    /// Whether the Flux Kustomizations of the new bundle have a prefix.
-    #[serde(skip)]
-    has_prefixed_units: bool,
-    /// The old Flux Kustomizations whose objects pass to Kustomizations with other names.
-    #[serde(skip)]
-    renamed_units: Vec<String>,
-    #[serde(skip)]
-    claim_users: Vec<rollout::ClaimUser>,
-    #[serde(skip)]
-    rail_agents: rollout::RailAgents,
-    #[serde(skip)]
-    mode_arguments: rollout::ModeArguments,
+    work: rollout::Work,
     #[serde(skip)]
     servers: [rollout::Servers; 2],
     /// The objects of the old and the new bundle. Empty if nothing has changed.
@@ -247,43 +202,6 @@ fn as_lines<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error>
     serializer.collect_seq(text.lines())
 }
 
-impl Comparison {
-    /// Adds what the rollout needs to know about the two bundles.
-    fn with_work(self, sides: [&Side; 2]) -> Self {
-        if self.changes.is_empty() {
-            return self;
-        }
-
-        let wider_subnets = rollout::wider_subnets(&self.changes, sides);
-        let moved_cables = rollout::moved_cables(&self.changes, sides);
-        let installed = sides[0].install_plan().unwrap_or_default().steps;
-        Self {
-            moved_cables,
-            wider_subnets,
-            manual_ports: rollout::manual_ports(&self, sides),
-            switch_links: rollout::SwitchLinks::between(&self, sides),
-            breakouts: rollout::Breakouts::between(&self, sides),
-            installed,
-            unmirrored: rollout::unmirrored(sides),
-            rail_agents: rollout::RailAgents::between(&self, sides),
-            mode_arguments: rollout::ModeArguments::between(&self, sides),
-            claim_users: rollout::ClaimUser::of_changed_templates(&self.changes, sides[1]),
-            prerequisites: rollout::Prerequisites::between(sides),
-            eks_steps: rollout::EksSteps::between(sides),
-            address_holders: rollout::address_holders(sides),
-            site_steps: rollout::SiteSteps::between(&self, sides),
-            host_networks: host_networks::changes(sides, &self.before),
-            labels_nodes: sides[1].labels_nodes(),
-            label_steps: rollout::LabelSteps::between(&self, sides),
-            addon_steps: rollout::AddonSteps::between(&self, sides),
-            old_releases: rollout::OldReleases::between(&self, sides),
-            has_prefixed_units: impact::gitops::has_prefix(sides[1]),
-            renamed_units: impact::gitops::renamed_units(sides),
-            ..self
-        }
-    }
-}
-
 /// Compares two bundles, and hides the values of Secrets.
 pub fn compare(old: &Side, new: &Side) -> Result<Comparison, String> {
     let mut comparison = compare_files(old, new)?;
@@ -293,7 +211,11 @@ pub fn compare(old: &Side, new: &Side) -> Result<Comparison, String> {
         }
         report::secrets::hide_in_change(change);
     }
-    Ok(comparison.with_work([old, new]))
+
+    if !comparison.changes.is_empty() {
+        comparison.work = rollout::Work::between(&comparison, [old, new]);
+    }
+    Ok(comparison)
 }
 
 fn compare_files(old: &Side, new: &Side) -> Result<Comparison, String> {
@@ -318,32 +240,12 @@ fn compare_files(old: &Side, new: &Side) -> Result<Comparison, String> {
         install: new.install_plan()?,
         controller: new.controller(),
         installs_driver: new.installs_driver(),
-        installed: Vec::new(),
-        moved_cables: Vec::new(),
-        wider_subnets: Vec::new(),
-        manual_ports: Vec::new(),
-        switch_links: Default::default(),
-        breakouts: Default::default(),
-        prerequisites: Default::default(),
-        eks_steps: Default::default(),
-        site_steps: Default::default(),
-        address_holders: Vec::new(),
-        host_networks: Vec::new(),
-        labels_nodes: false,
-        label_steps: Default::default(),
-        addon_steps: Default::default(),
-        old_releases: Default::default(),
-        has_prefixed_units: false,
-        renamed_units: Vec::new(),
-        claim_users: Vec::new(),
-        rail_agents: Default::default(),
-        mode_arguments: Default::default(),
+        work: rollout::Work::default(),
         servers: objects.each_ref().map(|objects| rollout::Servers::of(objects)),
         objects,
         forecast: OnceLock::new(),
         edits: Vec::new(),
         causes: Vec::new(),
-        unmirrored: Vec::new(),
         changes,
         before,
         after,

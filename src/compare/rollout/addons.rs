@@ -268,7 +268,7 @@ fn reissue(sides: [&Side; 2], file: &str) -> Vec<String> {
 impl Rollout<'_> {
     /// The removed objects and files that [`Self::autoscalers`] deletes.
     pub(super) fn replaced_autoscalers(&self) -> Vec<&super::Change> {
-        let steps = &self.comparison.addon_steps;
+        let steps = &self.comparison.work.addon_steps;
         let Some(provider) = &steps.replaced_provider else { return Vec::new() };
         if self.has_gitops() {
             return Vec::new();
@@ -283,7 +283,7 @@ impl Rollout<'_> {
 
     /// Runs before anything is applied or pushed.
     pub(super) fn autoscalers(&self) -> Task {
-        let steps = &self.comparison.addon_steps;
+        let steps = &self.comparison.work.addon_steps;
         let mut task = Task::new("Hand over the number of replicas", &[]);
         if steps.passes_replicas {
             task.run(format!("sh {}", replicas::PATH));
@@ -305,7 +305,7 @@ impl Rollout<'_> {
     }
 
     pub(super) fn certificate_renewals(&self) -> impl Iterator<Item = Action> {
-        let renewals = self.comparison.addon_steps.renewals.clone();
+        let renewals = self.comparison.work.addon_steps.renewals.clone();
         let text = "confirm that the clients trust the new CA, because the next commands reissue \
             the certificates";
         let trust = (!renewals.is_empty()).then(|| Action::instruction(text));
@@ -313,6 +313,6 @@ impl Rollout<'_> {
     }
 
     pub(super) fn addon_follow_ups(&self) -> impl Iterator<Item = Action> {
-        self.comparison.addon_steps.follow_ups.clone().into_iter().map(Action::Run)
+        self.comparison.work.addon_steps.follow_ups.clone().into_iter().map(Action::Run)
     }
 }

@@ -26,7 +26,7 @@ fn single_failures(plan: &Plan) -> Option<BTreeSet<(&String, &String)>> {
 
 impl Rollout<'_> {
     fn may_hold_metrics(&self, host: &Host) -> bool {
-        self.comparison.addon_steps.has_local_metrics && host.taints.is_empty()
+        self.comparison.work.addon_steps.has_local_metrics && host.taints.is_empty()
     }
 
     /// The pod of Prometheus would stay pending after the host of its local volume has left.

@@ -171,7 +171,7 @@ impl Rollout<'_> {
         self.unplug(task, unused);
 
         // The new paths must carry traffic before an installed cable is unplugged.
-        let links = &self.comparison.switch_links;
+        let links = &self.comparison.work.switch_links;
         let (waiting, free): (Vec<&Field>, Vec<&Field>) =
             new.iter().partition(|row| links.is_reused(name(row)) || links.is_reused(far_end(row)));
         self.configure_ports(task, false);
@@ -205,28 +205,34 @@ impl Rollout<'_> {
 
     pub(super) fn unplug(&self, task: &mut Task, rows: Vec<&Field>) {
         let lines = self.old_cables(rows);
-        let count = self.comparison.breakouts.count(&lines, false);
+        let count = self.comparison.work.breakouts.count(&lines, false);
         task.ask_for(&format!("{count} to remove:"), lines);
     }
 
     fn plug_in(&self, task: &mut Task, action: &str, lines: Vec<String>) {
-        let count = self.comparison.breakouts.count(&lines, true);
+        let count = self.comparison.work.breakouts.count(&lines, true);
         task.ask_for(&format!("{count} to {action}:"), lines);
     }
 
     fn old_cables(&self, rows: Vec<&Field>) -> Vec<String> {
-        rows.iter().map(|row| self.comparison.breakouts.unplug(name(row), cable(row))).collect()
+        rows.iter()
+            .map(|row| self.comparison.work.breakouts.unplug(name(row), cable(row)))
+            .collect()
     }
 
     fn new_cables(&self, rows: Vec<&Field>) -> Vec<String> {
-        rows.iter().map(|row| self.comparison.breakouts.plug_in(name(row), cable(row))).collect()
+        rows.iter()
+            .map(|row| self.comparison.work.breakouts.plug_in(name(row), cable(row)))
+            .collect()
     }
 
     /// The cables that get another far end, unless their machine moves too.
     fn moved_cables(&self, work: &Work) -> Vec<String> {
-        let breakouts = &self.comparison.breakouts;
+        let breakouts = &self.comparison.work.breakouts;
         let mut lines = Vec::new();
-        for line in self.comparison.moved_cables.iter().filter(|at| !moves_with_machine(work, at)) {
+        for line in
+            self.comparison.work.moved_cables.iter().filter(|at| !moves_with_machine(work, at))
+        {
             let near_end = super::breakouts::near_end(line);
             lines.push(breakouts.plug_in(near_end, breakouts.unplug(near_end, line.clone())));
         }
@@ -236,8 +242,8 @@ impl Rollout<'_> {
     /// Asks for the settings of the ports that were free, or else of those that had a cable.
     fn configure_ports(&self, task: &mut Task, are_reused: bool) {
         let mut items = Vec::new();
-        for [switch, port, peer] in &self.comparison.manual_ports {
-            if self.comparison.switch_links.is_reused([switch, port]) == are_reused {
+        for [switch, port, peer] in &self.comparison.work.manual_ports {
+            if self.comparison.work.switch_links.is_reused([switch, port]) == are_reused {
                 items.push(format!("{switch} {port}, for {peer}"));
             }
         }

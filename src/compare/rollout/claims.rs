@@ -93,7 +93,7 @@ impl<'a> Rollout<'a> {
         task.actions.push(Action::operate("release-gpus", &hosts));
 
         // Its release is uninstalled last, and until then both allocators would offer the GPUs.
-        if let Some(namespace) = &self.comparison.addon_steps.removed_dra_driver {
+        if let Some(namespace) = &self.comparison.work.addon_steps.removed_dra_driver {
             let release = NVIDIA_DRA.name;
             let release = format!("release/{namespace}/{release}");
             let words = [&release, "daemonset", "--cascade=foreground"];

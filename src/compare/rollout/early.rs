@@ -120,7 +120,7 @@ impl<'a> Rollout<'a> {
 
     /// The network objects that [`Self::release_rails`] deletes, in that order.
     pub(super) fn released_rails(&self) -> Vec<&'a Change> {
-        let agents = &self.comparison.rail_agents;
+        let agents = &self.comparison.work.rail_agents;
         let displaced = self.displaced(Folder::Network);
         let mut changes = select(self.changes(&[Stage::Removal]), |old| {
             let needs_operator = agents.leaving_groups.contains(old.group())
@@ -142,7 +142,7 @@ impl<'a> Rollout<'a> {
 
     pub(super) fn release_rails(&self) -> Task {
         let changes = self.released_rails();
-        let agents = &self.comparison.rail_agents;
+        let agents = &self.comparison.work.rail_agents;
         let mut task =
             Task::new("Remove the old rail networks while their operator runs", &changes);
         if changes.is_empty() {
@@ -195,8 +195,9 @@ impl<'a> Rollout<'a> {
     /// The removed objects of a gateway whose successors need their addresses.
     pub(super) fn address_holders(&self) -> Vec<&'a Change> {
         select(self.changes(&[Stage::Objects, Stage::Removal]), |change| {
-            let holds =
-                change.deployed_id().is_some_and(|id| self.comparison.address_holders.contains(id));
+            let holds = change
+                .deployed_id()
+                .is_some_and(|id| self.comparison.work.address_holders.contains(id));
             holds && change.is_gone() && !change.is_released && !self.has_gitops()
         })
     }

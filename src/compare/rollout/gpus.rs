@@ -156,7 +156,7 @@ impl Rollout<'_> {
         }
 
         for host in unnamed {
-            let Some(selector) = self.comparison.label_steps.selector(&host.pool) else {
+            let Some(selector) = self.comparison.work.label_steps.selector(&host.pool) else {
                 task.ask(format!(
                     "on one node of pool {} after another: drain it, set a changed label \
                     {MIG_LABEL} or else delete its MIG manager pod, and uncordon it after \
@@ -175,7 +175,7 @@ impl Rollout<'_> {
                 commands.extend(relabel(&host.name, layout_of(host, &changes)));
 
                 // With the old labels, pods could return and request GPUs that no longer exist.
-                if self.comparison.labels_nodes && has_other_labels(host, &changes) {
+                if self.comparison.work.labels_nodes && has_other_labels(host, &changes) {
                     commands.push(format!("sh kubernetes/nodes/apply.sh {}", host.name));
                 }
             }

@@ -89,7 +89,7 @@ impl<'a> Rollout<'a> {
     /// The staying hosts that need another package, service, firewall rule or more disk space. Only
     /// the install plan shows these changes.
     fn unprepared(&self) -> BTreeSet<&'a str> {
-        let old_steps = &self.comparison.installed;
+        let old_steps = &self.comparison.work.installed;
         let new_steps = &self.comparison.install.steps;
         if old_steps.is_empty() || !self.has_playbooks() {
             return BTreeSet::new();
@@ -107,7 +107,7 @@ impl<'a> Rollout<'a> {
         }
 
         let mut unprepared = names(&self.staying);
-        unprepared.retain(|name| self.comparison.prerequisites.larger_disks.contains(*name));
+        unprepared.retain(|name| self.comparison.work.prerequisites.larger_disks.contains(*name));
         for ((old_pool, pool, is_server), hosts) in alike {
             let present = settings(old_steps, old_pool, is_server);
             if !settings(new_steps, pool, is_server).is_subset(&present) {
@@ -207,7 +207,7 @@ impl<'a> Rollout<'a> {
             ("keepalived", "systemctl disable --now keepalived"),
         ] {
             if !self.has_playbooks()
-                || !has(&self.comparison.installed, step)
+                || !has(&self.comparison.work.installed, step)
                 || has(&self.comparison.install.steps, step)
             {
                 continue;

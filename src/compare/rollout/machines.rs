@@ -52,7 +52,7 @@ impl<'a> Rollout<'a> {
 
             let start = format!("{} ", host.name);
             let cables =
-                self.comparison.moved_cables.iter().filter(|cable| cable.starts_with(&start));
+                self.comparison.work.moved_cables.iter().filter(|cable| cable.starts_with(&start));
             items.extend(cables.filter(|cable| moves_with_machine(work, cable)).cloned());
         }
 

@@ -45,7 +45,10 @@ fn operate_by_hand(command: &str, Host { name, pool, .. }: &Host) -> Action {
 
 impl<'a> Rollout<'a> {
     pub(super) fn label_nodes(&self) -> Option<Action> {
-        self.comparison.labels_nodes.then(|| Action::Run("sh kubernetes/nodes/apply.sh".into()))
+        self.comparison
+            .work
+            .labels_nodes
+            .then(|| Action::Run("sh kubernetes/nodes/apply.sh".into()))
     }
 
     /// Grows or shrinks the pools whose nodes only the owner of the cluster can add and name.
@@ -355,7 +358,7 @@ impl<'a> Rollout<'a> {
         );
         let mut actions = vec![Action::Remind(prepare, Vec::new())];
 
-        let unnamed = &self.comparison.prerequisites.unnamed_ports;
+        let unnamed = &self.comparison.work.prerequisites.unnamed_ports;
         if hosts.iter().any(|host| unnamed.contains(&host.name)) {
             let text = "if the playbook cannot tell the ports of a host apart, as with several \
                 rails, it stops and lists them. Enter their MAC addresses in hosts/nics.csv, run \

@@ -50,35 +50,24 @@ mod taints;
 mod tenants;
 mod upgrade;
 mod waits;
+mod work;
 mod writers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-pub(super) use breakouts::Breakouts;
-pub(super) use cables::{manual_ports, moved_cables};
-pub(super) use claims::ClaimUser;
-pub(super) use early::{RailAgents, address_holders};
-pub(super) use eks::EksSteps;
 pub(crate) use forecast::Forecast;
-pub(super) use labels::LabelSteps;
 pub use markdown::markdown;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use markdown::of_layer as markdown_of_layer;
-pub(super) use network::wider_subnets;
-pub(super) use owners::OldReleases;
-pub(super) use platforms::unmirrored;
 pub(super) use play::Servers;
-pub(super) use prerequisites::Prerequisites;
-pub(super) use rdma_mode::ModeArguments;
 #[cfg_attr(
     target_arch = "wasm32",
     allow(unused_imports, reason = "only the CLI prints scripts")
 )]
 pub(crate) use script::script;
-pub(super) use site::SiteSteps;
-pub(super) use switch_links::SwitchLinks;
+pub(super) use work::Work;
 
 use super::impact::Impact;
 use super::reading::plan::{Host, Plan};
@@ -420,8 +409,6 @@ impl<'a> Rollout<'a> {
         first.into_values().collect()
     }
 }
-
-pub(super) use addons::AddonSteps;
 
 /// The maximum number of hosts in one call of a playbook that drains none.
 const HOSTS_PER_PLAY: usize = 200;

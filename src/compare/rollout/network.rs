@@ -151,11 +151,11 @@ impl Rollout<'_> {
     pub(super) fn network(&self) -> Task {
         let changes = self.changes(&[Stage::Network]);
         let mut task = Task::new("Switches and cables", &changes);
-        self.comparison.site_steps.add_to(&mut task);
+        self.comparison.work.site_steps.add_to(&mut task);
         self.recable(&mut task, &changes);
         let text =
             "set the new prefix on your router, DHCP server and other devices in these subnets:";
-        task.ask_for(text, self.comparison.wider_subnets.clone());
+        task.ask_for(text, self.comparison.work.wider_subnets.clone());
 
         let text =
             "give these BMCs and other devices their new settings, or update their DHCP server:";
@@ -174,7 +174,7 @@ impl Rollout<'_> {
             task.ask_for(text, configurations(&changes));
         }
 
-        self.comparison.switch_links.finish_moves(&mut task);
+        self.comparison.work.switch_links.finish_moves(&mut task);
         move_subnet_managers(&mut task, &changes);
 
         self.announce_lost_links(&mut task, changes);

@@ -24,7 +24,7 @@ impl Rollout<'_> {
     /// Whether [`Self::host_networks`] applies a change.
     pub(super) fn is_of_host_networks(&self, change: &Change) -> bool {
         let is_explained = is_file(&change.file)
-            && !self.comparison.host_networks.is_empty()
+            && !self.comparison.work.host_networks.is_empty()
             && change.impact != crate::compare::Impact::Unknown;
         is_explained || overlay_mtu(change).is_some()
     }
@@ -36,7 +36,9 @@ impl Rollout<'_> {
         };
 
         let mut hosts = Vec::new();
-        for change in self.comparison.host_networks.iter().filter(|change| change.needs_new_node) {
+        for change in
+            self.comparison.work.host_networks.iter().filter(|change| change.needs_new_node)
+        {
             if address(self.before, &change.host) == address(self.after, &change.host) {
                 hosts.push(change.host.clone());
             }
@@ -59,7 +61,7 @@ impl Rollout<'_> {
     }
 
     fn migrate_mtu(&self, task: &mut Task, overlay: Option<&Field>) {
-        let hosts = &self.comparison.host_networks;
+        let hosts = &self.comparison.work.host_networks;
         let machine = hosts.iter().filter_map(|change| change.mtu).min();
         let items =
             hosts.iter().filter_map(|change| Some(format!("{}: {}", change.host, change.mtu?)));
@@ -101,7 +103,7 @@ impl Rollout<'_> {
 
     /// One host at a time, so that a wrong setting stops at the first.
     fn apply_policies(&self, task: &mut Task, changes: &[&Change]) {
-        let hosts = self.comparison.host_networks.iter();
+        let hosts = self.comparison.work.host_networks.iter();
         let states =
             Vec::from_iter(hosts.filter_map(|change| Some((&change.host, change.state.as_ref()?))));
         if states.is_empty() {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::claims::ClaimUser;
 use super::gpus::restarts_driver;
 use crate::compare::{Change, ChangeKind, Impact};
 
@@ -164,9 +165,9 @@ impl<'a> Rollout<'a> {
         });
         let mut task = Task::new("Add-ons, labels, storage, queues and policies", &immediate);
         task.changes = changes.iter().copied().map(subject).collect();
-        if changes.is_empty() && !self.comparison.eks_steps.after_objects.is_empty() {
+        if changes.is_empty() && !self.comparison.work.eks_steps.after_objects.is_empty() {
             self.add_taints(&mut task);
-            task.actions.extend(self.comparison.eks_steps.after_objects.clone());
+            task.actions.extend(self.comparison.work.eks_steps.after_objects.clone());
             return task;
         }
         if changes.is_empty() {
@@ -176,14 +177,14 @@ impl<'a> Rollout<'a> {
         by_hand::before(&mut task, &changes);
         self.prepare_infrastructure(&mut task, &changes);
         self.detach_pods(&mut task, &changes);
-        task.actions.extend(self.comparison.label_steps.actions());
+        task.actions.extend(self.comparison.work.label_steps.actions());
         task.effects.extend(self.new_pool_labels());
         self.add_taints(&mut task);
         self.free_addresses(&mut task);
         self.apply_infrastructure(&mut task, &changes);
         task.actions.extend(self.addon_follow_ups());
         by_hand::after(&mut task, &changes);
-        task.actions.extend(self.comparison.eks_steps.after_objects.clone());
+        task.actions.extend(self.comparison.work.eks_steps.after_objects.clone());
         if changes.iter().any(|change| change.file == "kubernetes/gpu/partition-profiles.yaml") {
             task.ask(format!("on each AMD node whose profile changes, {AMD_PARTITIONING}"));
         }
@@ -315,7 +316,7 @@ impl<'a> Rollout<'a> {
         let displaced = self.displaced(Folder::Workloads);
         task.changes.extend(displaced.iter().map(|change| change.deployed_name().to_owned()));
 
-        if !self.comparison.prerequisites.waits.has_rows() {
+        if !self.comparison.work.prerequisites.waits.has_rows() {
             task.actions.extend(self.second_plan());
         }
         let claims = select(self.changes(&[Stage::Objects]), |change| {
@@ -331,7 +332,7 @@ impl<'a> Rollout<'a> {
         let in_place = select(changes.clone(), |change| !is_renamed(change));
         task.actions.extend(save_data(&in_place));
 
-        let claim_users = &self.comparison.claim_users;
+        let claim_users = &self.comparison.work.claim_users;
         let mut deletions = self.delete_old_gpu_servers();
         deletions.extend(self.stop_old_writers());
         for change in in_place {
@@ -340,7 +341,7 @@ impl<'a> Rollout<'a> {
                 deletions.extend(delete(change));
             }
         }
-        deletions.extend(claim_users.iter().filter_map(super::ClaimUser::deletion));
+        deletions.extend(claim_users.iter().filter_map(ClaimUser::deletion));
 
         if self.has_gitops() && !changes.is_empty() {
             task.actions.extend(self.push_and_delete(deletions));
@@ -349,7 +350,7 @@ impl<'a> Rollout<'a> {
             task.actions.extend(self.apply_workloads(&changes));
         }
 
-        task.actions.extend(claim_users.iter().filter_map(super::ClaimUser::restart));
+        task.actions.extend(claim_users.iter().filter_map(ClaimUser::restart));
         self.resume_gpu_pods(&mut task);
 
         // ready.sh also waits for the routes, which need the gateways.

@@ -137,7 +137,7 @@ impl Rollout<'_> {
     /// A change of members labels all nodes, which would repartition busy GPUs without a drain.
     fn labels_before_partitions(&self) -> bool {
         let has_new_members = self.gains_nodes() || !self.leaving.is_empty();
-        has_new_members && self.comparison.labels_nodes && self.changes_mig_labels()
+        has_new_members && self.comparison.work.labels_nodes && self.changes_mig_labels()
     }
 
     /// A pod on a dead host blocks its replacement, so no check or wait may delay the fence.
@@ -162,7 +162,7 @@ impl Rollout<'_> {
             Hosts if self.awaits_rdma_mode() => Some(Infrastructure),
             Maintenance => self.frees(&names(&self.hosts_changed_to(true))),
             // A host with the old prefix cannot answer a host outside the old range.
-            Join if !self.comparison.wider_subnets.is_empty() && !self.joining.is_empty() => {
+            Join if !self.comparison.work.wider_subnets.is_empty() && !self.joining.is_empty() => {
                 Some(Hosts)
             }
             Leave => self.frees(&names(&self.removed())).or(Some(Join)),
@@ -173,7 +173,7 @@ impl Rollout<'_> {
     /// A deleted pool configuration is gone before the hosts change, so only other changes matter.
     fn awaits_rdma_mode(&self) -> bool {
         let is_config = |change: &&Change| change.subject.kind() == "SriovNetworkPoolConfig";
-        self.comparison.mode_arguments.follow_operator()
+        self.comparison.work.mode_arguments.follow_operator()
             && self.changes(&[Stage::Objects]).iter().any(is_config)
     }
 

@@ -159,7 +159,9 @@ impl Rollout<'_> {
                 command += &format!(" --recreate {}", shell_word(&key(id)));
             }
         }
-        for release in self.comparison.old_releases.removed_by(&self.changes(&[Stage::Removal])) {
+        for release in
+            self.comparison.work.old_releases.removed_by(&self.changes(&[Stage::Removal]))
+        {
             command += &format!(" --remove {}", shell_word(&release));
         }
         command
@@ -167,7 +169,7 @@ impl Rollout<'_> {
 
     /// What the plan cannot find or recognize in the new bundle.
     fn deployed_without_mark(&self, changes: &[&Change]) -> BTreeSet<String> {
-        let old_releases = &self.comparison.old_releases;
+        let old_releases = &self.comparison.work.old_releases;
         let mut keys = BTreeSet::new();
 
         for change in
@@ -192,7 +194,7 @@ impl Rollout<'_> {
 
         let mut keys =
             Vec::from_iter(changes.iter().filter_map(|change| change.deployed_id()).map(key));
-        keys.extend(self.comparison.old_releases.removed_by(&changes));
+        keys.extend(self.comparison.work.old_releases.removed_by(&changes));
         (!keys.is_empty()).then(|| Action::owned("release", keys))
     }
 

@@ -57,7 +57,7 @@ impl Rollout<'_> {
     /// The upgrade on a platform that manages its hosts.
     pub(super) fn platform_upgrade(&self, change: &Change) -> Vec<Action> {
         let [_, version] = values(change);
-        let mut actions = self.comparison.eks_steps.upgrade.clone();
+        let mut actions = self.comparison.work.eks_steps.upgrade.clone();
         let lines = if actions.is_empty() { self.after.cluster.profile().upgrade } else { &[] };
         for line in lines {
             let (Line::Run(template) | Line::Do(template)) = line;
@@ -97,7 +97,7 @@ impl Rollout<'_> {
         changes.retain(|change| !self.is_of_host_networks(change));
         let mut task = Task::new("The platform's configuration", &changes);
 
-        let eks = &self.comparison.eks_steps;
+        let eks = &self.comparison.work.eks_steps;
         task.actions.extend(eks.early.iter().cloned());
         if eks.late.is_empty() {
             task.effects = self.fewer_nodes();
@@ -125,7 +125,7 @@ impl Rollout<'_> {
     }
 
     pub(super) fn shrink_node_groups(&self) -> Task {
-        let actions = self.comparison.eks_steps.late.clone();
+        let actions = self.comparison.work.eks_steps.late.clone();
         Task {
             actions,
             effects: self.fewer_nodes(),
@@ -136,7 +136,7 @@ impl Rollout<'_> {
     pub(super) fn mirror(&self) -> Task {
         let mut task = Task::new("Registry mirror", &[]);
         let text = "copy these images, and any new charts and host programs, to your mirrors:";
-        let images = self.comparison.unmirrored.clone();
+        let images = self.comparison.work.unmirrored.clone();
         task.ask_for(text, images);
 
         let mut changed = self.changes(&[Stage::Hosts]).into_iter().flat_map(fields);
@@ -230,8 +230,8 @@ impl Rollout<'_> {
             return task;
         }
 
-        if !self.comparison.renamed_units.is_empty() {
-            suspend_units(&mut task, &self.comparison.renamed_units);
+        if !self.comparison.work.renamed_units.is_empty() {
+            suspend_units(&mut task, &self.comparison.work.renamed_units);
             task.actions.push(self.push());
             return task;
         }
@@ -249,7 +249,7 @@ impl Rollout<'_> {
         let mut moves = changes.clone();
         moves.retain(|change| change.setting() != Some(&Setting::Layout));
         if !moves.is_empty() && controller == "flux" {
-            move_between_kustomizations(&mut task, &moves, self.comparison.has_prefixed_units);
+            move_between_kustomizations(&mut task, &moves, self.comparison.work.has_prefixed_units);
         } else if !moves.is_empty() {
             move_between_applications(&mut task, &moves);
         }

@@ -179,7 +179,7 @@ fn hosts_with_unnamed_ports(sides: [&Side; 2]) -> BTreeSet<String> {
 impl Rollout<'_> {
     pub(super) fn prerequisites(&self) -> Task {
         let Prerequisites { changed, devices, unnamed_ports, logins, .. } =
-            &self.comparison.prerequisites;
+            &self.comparison.work.prerequisites;
         let mut task = Task::new("Prerequisites", &[]);
         task.ask_for(
             "give the playbook a login for these registries, as install/README.md describes:",
@@ -206,7 +206,7 @@ impl Rollout<'_> {
         let is_driver = |text: &str| text.contains(CHECKED_DRIVER) || text.contains(HOST_DRIVER);
         task.ask_for(text, changed.iter().filter(|text| !is_driver(text)).cloned());
 
-        let drivers = &self.comparison.prerequisites.drivers;
+        let drivers = &self.comparison.work.prerequisites.drivers;
         task.ask_for(
             "install the GPU driver with your own tools, unless the nodes have it:",
             drivers.clone(),
@@ -244,7 +244,7 @@ impl Rollout<'_> {
 
     /// What the first installation would have asked for.
     fn prepare_first_uses(&self, task: &mut Task) {
-        let needs = &self.comparison.prerequisites;
+        let needs = &self.comparison.work.prerequisites;
         if needs.is_first_backup {
             task.ask(format!(
                 "unless ~/.aic/{}.key exists, write the output of `openssl rand -base64 32` to it. \
@@ -301,7 +301,7 @@ impl Rollout<'_> {
         let mut task = Task::new("DNS records", &[]);
         task.ask_for(
             "replace the old records with these, and let your firewall admit the new addresses:",
-            self.comparison.prerequisites.repointed.clone(),
+            self.comparison.work.prerequisites.repointed.clone(),
         );
         task
     }
@@ -309,13 +309,13 @@ impl Rollout<'_> {
     /// Follows the removal of the hosts and workloads that had these needs.
     pub(super) fn withdrawals(&self) -> Task {
         let mut task = Task::new("Withdraw what is no longer needed", &[]);
-        task.ask_for("remove these:", self.comparison.prerequisites.withdrawn.clone());
+        task.ask_for("remove these:", self.comparison.work.prerequisites.withdrawn.clone());
         task
     }
 
     /// Follows the plan, because it applies the objects' namespaces.
     pub(super) fn required_objects(&self) -> Task {
-        let objects = &self.comparison.prerequisites.objects;
+        let objects = &self.comparison.work.prerequisites.objects;
         let mut task = Task::new("Secrets and ConfigMaps", &[]);
         if objects.is_empty() {
             return task;

@@ -55,7 +55,7 @@ fn with_argument<'a>(plan: &'a Plan, side: &Side) -> BTreeMap<&'a str, bool> {
 impl Rollout<'_> {
     /// Leaves the operator as the only owner of the argument. No host reboots for this.
     pub(super) fn withdraw_mode_argument(&self) -> Task {
-        let losing = &self.comparison.mode_arguments.losing;
+        let losing = &self.comparison.work.mode_arguments.losing;
         let hosts = select(self.staying.iter().copied(), |host| losing.contains(&host.name));
         let title = "Remove the kernel argument of the SR-IOV operator from the host files";
         let mut task = Task::of_hosts(title, Impact::None, &hosts);

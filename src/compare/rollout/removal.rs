@@ -52,7 +52,7 @@ impl Rollout<'_> {
         let mut task = Task::new("Removed objects", &changes);
         task.changes = changes.iter().map(|change| change.deployed_name().to_owned()).collect();
         task.events.push(Event::Remove);
-        for file in &self.comparison.addon_steps.withdrawn_files {
+        for file in &self.comparison.work.addon_steps.withdrawn_files {
             let text = "Jobs from users' copies of these files fail if they need a deleted object";
             task.effects.push(Effect::new(Rank::Risk, text, vec![file.clone()]));
         }
@@ -115,7 +115,7 @@ impl Rollout<'_> {
         objects.order_by_key(|change| change.file.contains("/subscriptions/"));
 
         let mut actions = Vec::from_iter(objects.into_iter().filter_map(delete));
-        for release in self.comparison.old_releases.removed_by(changes) {
+        for release in self.comparison.work.old_releases.removed_by(changes) {
             if release.ends_with("/longhorn") {
                 actions.push(Action::instruction(super::longhorn::ALLOW_UNINSTALL));
             }

@@ -102,7 +102,7 @@ fn arguments(text: &str, items: &[String]) -> String {
 
 /// Some small files that only the new bundle has in this form.
 fn sample_files<'a>(rollout: &Rollout<'a>) -> Vec<&'a str> {
-    let is_built_again = rollout.comparison.prerequisites.needs_mac_addresses();
+    let is_built_again = rollout.comparison.work.prerequisites.needs_mac_addresses();
     let mut files = set_of(is_built_again.then_some(PLAN));
     for (_, change) in &rollout.stages {
         let is_large = change.file.ends_with(".csv") || change.file == PLAN;

@@ -104,7 +104,7 @@ impl<'a> Rollout<'a> {
         if self.after.has_existing(Existing::Kubernetes) {
             task.ask_for("set these taints, unless the nodes have them:", by_pool(&added));
         }
-        if !added.is_empty() && self.comparison.addon_steps.has_local_metrics {
+        if !added.is_empty() && self.comparison.work.addon_steps.has_local_metrics {
             task.ask(
                 "if the local volume of Prometheus is on a node that gets a taint, delete its PVC \
                  and its pod after this step. That loses the stored metrics",
@@ -125,7 +125,7 @@ impl<'a> Rollout<'a> {
 
     /// A DaemonSet that selects a pool removes its pod until its selector has changed too.
     pub(super) fn new_pool_labels(&self) -> Option<Effect> {
-        if !self.comparison.labels_nodes {
+        if !self.comparison.work.labels_nodes {
             return None;
         }
 

@@ -112,7 +112,7 @@ impl<'a> Rollout<'a> {
 
     /// Precedes the change of the queues.
     pub(super) fn tell_users(&self) -> Task {
-        let guides = &self.comparison.addon_steps.guides_with_pools;
+        let guides = &self.comparison.work.addon_steps.guides_with_pools;
         let mut task = Task::new("Tell the users", &[]);
         task.remind(
             "ask the users of these queues to give their jobs a `nodeSelector`, as the new guides \
@@ -135,7 +135,7 @@ impl<'a> Rollout<'a> {
             task.ask("run `sh users/login.sh QUEUE` for each queue, and hand out the new logins");
         }
 
-        let steps = &self.comparison.addon_steps;
+        let steps = &self.comparison.work.addon_steps;
         let mut files = steps.new_user_files.clone();
         if !self.admission().has_work() {
             files.extend(steps.user_files.clone());
@@ -171,7 +171,7 @@ impl<'a> Rollout<'a> {
 
         task.ask_for(
             "give these files to their users, because they match the new policy:",
-            self.comparison.addon_steps.user_files.clone(),
+            self.comparison.work.addon_steps.user_files.clone(),
         );
         task
     }

@@ -30,7 +30,7 @@ impl Rollout<'_> {
             return task;
         }
 
-        for chart in &self.comparison.addon_steps.undocumented {
+        for chart in &self.comparison.work.addon_steps.undocumented {
             let text = "Not documented for the new Kubernetes version, so test these first";
             task.effects.push(Effect::new(Rank::Risk, text, vec![chart.clone()]));
         }

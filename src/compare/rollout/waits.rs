@@ -40,7 +40,7 @@ fn last_part(path: &str) -> &str {
 impl Rollout<'_> {
     pub(super) fn awaited(&self) -> Task {
         let (waits, changes) =
-            (&self.comparison.prerequisites.waits, self.changes(&[Stage::Workloads]));
+            (&self.comparison.work.prerequisites.waits, self.changes(&[Stage::Workloads]));
         let changed = directories(&changes);
         let mut task = Task::new("Jobs and Secrets that the workloads need", &[]);
         if changed.is_empty() || !waits.has_rows() && !waits.has_users_objects {
@@ -59,7 +59,7 @@ impl Rollout<'_> {
     /// What the changed workloads wait for.
     pub(super) fn effects_of_waits(&self) -> Vec<Effect> {
         let changed = directories(&self.changes(&[Stage::Workloads]));
-        let rows = self.comparison.prerequisites.waits.after.iter();
+        let rows = self.comparison.work.prerequisites.waits.after.iter();
         rows.filter(|[unit, ..]| changed.contains(&**unit))
             .flat_map(|[unit, object, provider]| self.effects_of_wait(unit, object, provider))
             .collect()
@@ -76,7 +76,7 @@ impl Rollout<'_> {
         let mut all = vec![risk(format!(
             "`{name}` waits for job `{source}`, and stays as it is if that job fails"
         ))];
-        let mut before = self.comparison.prerequisites.waits.before.iter();
+        let mut before = self.comparison.work.prerequisites.waits.before.iter();
         let is_known = before.any(|[old, _, job]| old == unit && job == provider);
         let is_deployed = self.before.workloads.iter().any(|old| old.name == name);
         if self.has_gitops() && is_deployed && !is_known {
