@@ -65,17 +65,21 @@ pub(super) struct PoolChanges {
 
 pub(super) fn compare([old, new]: [&Side; 2]) -> Result<Vec<PoolChanges>, String> {
     let (old, new): (InstallPlan, InstallPlan) = (old.of_install_plan()?, new.of_install_plan()?);
+    // A plan without effects is from before version 0.9, so every effect would seem new.
     if old.effects.is_empty() {
         return Ok(Vec::new());
     }
 
     let mut all = Vec::new();
     for pool in new.hardware.keys().filter(|pool| old.hardware.contains_key(*pool)) {
-        let is_stated = old.stated_os(pool).or(new.stated_os(pool)).is_some();
-        let systems = [&old, &new].map(|plan| plan.stated_os(pool).unwrap_or(&plan.os).to_owned());
+        // If the pool follows the cluster in both plans, the cluster's change is reported instead.
+        let is_stated = old.stated_os(pool).is_some() || new.stated_os(pool).is_some();
+        let [before, after] = [&old, &new].map(|plan| plan.stated_os(pool).unwrap_or(&plan.os));
+        let systems = (is_stated && before != after).then(|| [before.into(), after.into()]);
+
         all.push(PoolChanges {
             name: pool.clone(),
-            systems: (is_stated && systems[0] != systems[1]).then_some(systems),
+            systems,
             fields: fields::compare(&old.settings(pool), &new.settings(pool)),
         });
     }

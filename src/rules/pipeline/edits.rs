@@ -94,26 +94,38 @@ impl<'a> Parsed<'a> {
         let edits = Vec::from_iter(fix.edits.iter().filter(|(at, _)| at.file == self.file));
         let changed = edits.iter().fold(edits[0].0, |all, (at, _)| all.to(*at));
 
-        let mut part = 0..self.text.len();
-        if self.errors == 0 {
-            let before = self.items.partition_point(|item| item.end < changed.start);
-            let last = self.items.partition_point(|item| item.end < changed.end);
-            part.start = self.items[..before].last().map_or(0, |item| item.start as usize);
-            part.end = self.items.get(last).map_or(part.end, |item| item.end as usize);
-
-            self.reparsed_bytes += part.len();
-            if self.reparsed_bytes > MOST_REPARSED_BYTES {
-                return false;
-            }
-        } else if self.reparses == MOST_REPARSES {
+        let part = self.part_around(changed);
+        if !self.charge_reparse(part.len()) {
             return false;
-        } else {
-            self.reparses += 1;
         }
 
         let Some(text) = self.edited(part, &edits) else { return false };
         let (_, errors) = syntax::parse(self.file, &text);
         errors.len() <= self.errors && !has_error_before(&text, &errors, changed.start)
+    }
+
+    /// The text to parse again. After a syntax error, the spans of the items are not reliable.
+    fn part_around(&self, changed: Span) -> std::ops::Range<usize> {
+        if self.errors > 0 {
+            return 0..self.text.len();
+        }
+
+        // An edit between two items can join the one before it.
+        let before = self.items.partition_point(|item| item.end < changed.start);
+        let last = self.items.partition_point(|item| item.end < changed.end);
+        let start = self.items[..before].last().map_or(0, |item| item.start as usize);
+        start..self.items.get(last).map_or(self.text.len(), |item| item.end as usize)
+    }
+
+    /// Returns false if the file's budget is spent. Many fixes would otherwise take quadratic time.
+    fn charge_reparse(&mut self, bytes: usize) -> bool {
+        if self.errors == 0 {
+            self.reparsed_bytes += bytes;
+            self.reparsed_bytes <= MOST_REPARSED_BYTES
+        } else {
+            self.reparses += 1;
+            self.reparses <= MOST_REPARSES
+        }
     }
 
     /// `None` if the edits overlap.

@@ -82,7 +82,11 @@ fn check_sockets(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
         |gpu: &&u16| graph.socket(**gpu).is_some_and(|socket| !sockets.contains(&socket));
     let remote = Vec::from_iter(graph.gpus().iter().filter(is_remote));
     let route = graph.route(**remote.first()?, *nics.first()?);
-    if nics.len() <= sockets.len() && remote.len() < graph.gpus().len() {
+
+    // Moving a socket's only NIC would cut off its own GPUs instead, unless it has none.
+    let has_spare_nic = nics.len() > sockets.len();
+    let serves_no_gpu = remote.len() == graph.gpus().len();
+    if !has_spare_nic && !serves_no_gpu {
         return None;
     }
 

@@ -243,23 +243,31 @@ fn check_target(
     }
     let mut checked = check(&sources, &target, common)?;
 
+    // An invalid design can lack the name by which its bundle is known.
     let c = &mut checked.compilation;
-    if !c.has_errors() && arguments.emit.is_none() {
-        // An invalid design can lack the name by which its bundle is known.
-        if let Previous::Foreign(reason) = previous {
-            return Err(reason);
-        }
-        if !arguments.check {
-            Guard { site, dir, c }.check()?;
-        }
-        if bundle::claims::retain(c, &disk::Disk { root: dir.to_owned() }) {
-            checked.bundle = None;
-        }
-        for volume in
-            c.design.volumes.iter().filter(|volume| {
-                !volume.namespaces.is_empty() && volume.at.set("namespaces").is_none()
-            })
-        {
+    if c.has_errors() || arguments.emit.is_some() {
+        return Ok(((target, checked.compilation), checked.bundle));
+    }
+
+    if let Previous::Foreign(reason) = previous {
+        return Err(reason);
+    }
+    if !arguments.check {
+        Guard { site, dir, c }.check()?;
+    }
+
+    // The checked bundle lacks the PVCs that the previous one adds.
+    if bundle::claims::retain(c, &disk::Disk { root: dir.to_owned() }) {
+        checked.bundle = None;
+    }
+    note_kept_claims(c);
+    Ok(((target, checked.compilation), checked.bundle))
+}
+
+fn note_kept_claims(c: &Compilation) {
+    for volume in &c.design.volumes {
+        // Namespaces that the design does not state come from the previous bundle.
+        if !volume.namespaces.is_empty() && volume.at.set("namespaces").is_none() {
             eprintln!(
                 "note: no workload mounts volume `{}`, so its PVC is kept from the previous \
                 bundle; add `namespaces = {:?}` to the volume to record this in the design",
@@ -267,7 +275,6 @@ fn check_target(
             );
         }
     }
-    Ok(((target, checked.compilation), checked.bundle))
 }
 
 /// Generates artifacts if all designs are valid, and validates them against the `--schemas` CRDs.
