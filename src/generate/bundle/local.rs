@@ -18,7 +18,7 @@ pub(super) const CHECKSUMS: &str = ".aic-checksums";
 /// Adds both files to the bundle's `.gitignore`, and keeps its other lines.
 pub(super) fn ignore(transaction: &mut Transaction, dir: &Path) -> Result<(), String> {
     let path = dir.join(".gitignore");
-    let old = match disk::peek_whole(&path, Kind::Settings) {
+    let old = match disk::peek_whole(&path, Kind::Patterns) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
         other => other.map_err(|error| disk::path_error(&path, &error))?,
     };

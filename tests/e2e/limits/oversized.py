@@ -225,6 +225,6 @@ for name, file in {
     "values": "install/gpu-operator/values.yaml",
 }.items():
     for verb, command in {"build": "build", "check": "build --check", "diff": "diff build cluster.aic"}.items():
-        size = p.BUNDLE_YAML if file.endswith(".yaml") else p.BUNDLE
+        size = {"values": p.BUNDLE_YAML, "gitignore": p.GITIGNORE}.get(name, p.BUNDLE)
         limit = "missing or altered" if (name, verb) == ("state", "diff") else size
         CASES[f"bundle-{name}-{verb}"] = Case(command, f"build/{file}", limit, make=in_bundle, is_optional=True)
