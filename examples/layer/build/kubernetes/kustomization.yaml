@@ -1,0 +1,10 @@
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+- namespaces
+- runtime
+- network
+- rails
+- scheduling
+- policy
+- workloads
