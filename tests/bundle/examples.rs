@@ -80,8 +80,13 @@ fn the_committed_bundle_is_current() {
 
     let index = std::fs::read_to_string(folder.join("build/.aic-files")).unwrap();
     assert_eq!(Vec::from_iter(index.lines()), Vec::from_iter(files.keys()));
+
+    // A clone lacks the files that the bundle tells Git to ignore.
+    let ignored = std::fs::read_to_string(folder.join("build/.gitignore")).unwrap();
     for (path, text) in files {
-        assert_file(folder.join("build").join(path), text);
+        if !ignored.lines().any(|line| line.strip_prefix('/') == Some(path)) {
+            assert_file(folder.join("build").join(path), text);
+        }
     }
 }
 
