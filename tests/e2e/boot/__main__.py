@@ -14,6 +14,7 @@ import lab
 import verdicts
 
 from kit.bundle import read_plan
+from kit.kubernetes import quantity
 from kit.namespaces import wait
 from kit.runner import aic, main, sh
 from stock import user
@@ -79,16 +80,12 @@ def install():
 
 
 def plan_does_not_exceed_allocatable():
-    def amount(text):
-        number, unit = re.fullmatch(r"(\d+)(\w*)", text).groups()
-        return int(number) * {"": 1, "Ki": 2**10, "Mi": 2**20, "Gi": 2**30}[unit]
-
     for host in read_plan()["hosts"]:
         real = get("node", host["name"])["status"]["allocatable"]
         # The design declares no boot disk.
         for resource in host["allocatable"].keys() - {"ephemeral-storage"}:
             print(" ", host["name"], resource, "planned", host["allocatable"][resource], "real", real[resource])
-            assert amount(host["allocatable"][resource]) <= amount(real[resource])
+            assert quantity(host["allocatable"][resource]) <= quantity(real[resource])
 
 
 def hugepages_change_drains_and_reboots():

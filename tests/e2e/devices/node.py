@@ -5,6 +5,7 @@ from gpu_operator import NAMESPACE
 from root import ProgramError, Root
 
 from kit import api
+from kit.kubernetes import tolerates
 from kit.namespaces import wait
 
 NFD_LABELS = {
@@ -14,12 +15,6 @@ NFD_LABELS = {
     "feature.node.kubernetes.io/system-os_release.VERSION_ID": "24.04",
 }
 NODE_INFO = {"containerRuntimeVersion": "containerd://2.1.0"}
-
-
-def tolerates(toleration, taint):
-    if any(toleration.get(field) not in (None, taint[field]) for field in ("key", "effect")):
-        return False
-    return toleration.get("operator") == "Exists" or toleration.get("value", "") == (taint.get("value") or "")
 
 
 class Node:
@@ -52,7 +47,7 @@ class Node:
         """Whether the pod's DaemonSet exists, selects this node and tolerates its taints."""
         if not pod or not pod["nodeSelector"].items() <= self.labels().items():
             return False
-        return all(any(tolerates(each, taint) for each in pod.get("tolerations", [])) for taint in self.taints)
+        return tolerates(pod.get("tolerations", []), self.taints)
 
     def prepare(self, pod):
         """Mounts the volumes and selects the plugin configuration. Returns the main container's environment."""

@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 import judge
 from project import Object, expect, helm_arguments, page_commands
-from site_cluster import tolerates
 
 from kit.bundle import load, objects, planned_nodes
+from kit.kubernetes import tolerates
 
 DEFAULT_DRIVER = {"driver/enabled": True, "driver/version": "580.173.02"}
 PLUGIN_CONFIG = {"devicePlugin/config/name": "device-plugin-config"}

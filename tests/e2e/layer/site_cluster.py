@@ -17,6 +17,7 @@ from project import SUPPLIED, Object, kernel_hugepages
 
 from kit import api, charts
 from kit.bundle import objects
+from kit.kubernetes import tolerates
 from kit.namespaces import wait
 
 # The rack of each node that the page requires.
@@ -111,14 +112,6 @@ def run_kubelets() -> None:
             elif "nodeName" in pod["spec"] and pod["status"]["phase"] == "Pending":
                 start_pod(pod)
         time.sleep(0.5)
-
-
-def tolerates(tolerations: list[Object], taints: list[Object]) -> bool:
-    def matches(toleration: Object, taint: Object) -> bool:
-        fields = ["key", "effect"] if toleration.get("operator") == "Exists" else ["key", "effect", "value"]
-        return all(toleration.get(field) in (None, taint.get(field)) for field in fields)
-
-    return all(any(matches(toleration, taint) for toleration in tolerations) for taint in taints)
 
 
 def is_discovered(node: Object) -> bool:

@@ -1,18 +1,9 @@
 """Reads values from parsed YAML and JSON."""
 
-import re
 from collections.abc import Iterator
 from typing import Any
 
 Json = dict[str, Any]
-
-UNITS = {"": 1, "m": 1e-3, "Ki": 2**10, "Mi": 2**20, "Gi": 2**30, "Ti": 2**40}
-
-
-def quantity(value: object) -> float:
-    """The number that a Kubernetes quantity denotes."""
-    number, unit = re.findall(r"^([\d.]+)(\w*)$", str(value))[0]
-    return float(number) * UNITS[unit]
 
 
 def dig(value: Any, *keys: str | int, default: Any = None) -> Any:

@@ -5,7 +5,6 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
-from fractions import Fraction
 from pathlib import Path
 from typing import Any
 
@@ -35,15 +34,6 @@ def dig(value: Any, *keys: str) -> Any:
     for key in keys:
         value = (value or {}).get(key)
     return value or {}
-
-
-def quantity(text: object) -> Fraction:
-    match = re.fullmatch(r"([\d.]+) ?(?:([kKMGTP])(i?))?(m?)B?", str(text))
-    assert match, f"{text} is not a quantity"
-
-    number, prefix, binary, milli = match.groups()
-    power = "KMGTP".index(prefix.upper()) + 1 if prefix else 0
-    return Fraction(number) * (1024 if binary else 1000) ** power / (1000 if milli else 1)
 
 
 def gpus_in(resources: Json) -> int:

@@ -2,8 +2,11 @@
 
 import re
 from collections.abc import Iterator
+from fractions import Fraction
 from pathlib import Path
 from urllib.parse import unquote
+
+from kit.kubernetes import quantity
 
 Row = dict[str, str]
 
@@ -74,3 +77,8 @@ class Page:
 
     def rows(self, first_heading: str) -> list[Row]:
         return self.tables.get(first_heading, [])
+
+
+def shown_quantity(text: str) -> Fraction:
+    """A quantity as the page prints it, such as `1.5 TB`."""
+    return quantity(text.replace(" ", "").removesuffix("B"))

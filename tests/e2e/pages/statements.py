@@ -3,9 +3,11 @@
 import re
 from fractions import Fraction
 
-from facts import Facts, Json, dig, quantity
-from page import Page, codes
+from facts import Facts, Json, dig
+from page import Page, codes, shown_quantity
 from tables import Claims, each
+
+from kit.kubernetes import quantity
 
 CLASS_LIMIT = ".storageclass.storage.k8s.io/requests.storage"
 DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
@@ -22,7 +24,7 @@ def other_quotas(page: Page, facts: Facts) -> Claims:
 
         shown: dict[str, list[Fraction]] = {}
         for amount, resource in re.findall(r"(\d\w*) `([^`]+)`", row.get("Other quotas", "")):
-            shown.setdefault(resource, []).append(quantity(amount))
+            shown.setdefault(resource, []).append(shown_quantity(amount))
 
         for resource, amounts in shown.items():
             quotas = [it for flavor in flavors for it in flavor["resources"] if it["name"] == resource]

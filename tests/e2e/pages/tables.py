@@ -9,8 +9,10 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator
 from fractions import Fraction
 
-from facts import GPU, Facts, Json, dig, gpus_in, pods_of, quantity, source
-from page import Page, Row, codes, lists, names, numbers, size
+from facts import GPU, Facts, Json, dig, gpus_in, pods_of, source
+from page import Page, Row, codes, lists, names, numbers, shown_quantity, size
+
+from kit.kubernetes import parse_taint, quantity, tolerates
 
 Claims = Iterator[tuple[str, object, object]]
 
@@ -57,7 +59,9 @@ def pool_devices(name: str, row: Row, facts: Facts) -> Claims:
         for resource in names(cell):
             yield f"pool RDMA: {name}", True, resource.split("/")[-1] in text or None
 
-    shown = {quantity(unit): int(n) for n, unit in re.findall(r"(\d+) × (\w+)", row.get("HugePages per host", ""))}
+    shown = {
+        shown_quantity(unit): int(n) for n, unit in re.findall(r"(\d+) × (\w+)", row.get("HugePages per host", ""))
+    }
     boot = facts.text(f"hosts/{name}/kernel-cmdline", f"hosts/{name}/schematic.yaml")
     pages = {quantity(f"{unit}i"): int(n) for unit, n in re.findall(r"\bhugepagesz=(\w+)[\s-]+hugepages=(\d+)", boot)}
     if shown or pages:
@@ -234,13 +238,7 @@ def storage(page: Page, facts: Facts) -> Claims:
         if row.get("Redundancy"):
             yield f"redundancy: {name}", numbers(row["Redundancy"]), redundancy(name, storage_class, facts)
         for volume, amount in re.findall(r"`([^`]+)` ([\d.]+ ?\w+)", row.get("Volumes", "")):
-            yield f"volume size: {volume}", {quantity(amount)}, set[Fraction](claims[volume]) or None
-
-
-def tolerates(tolerations: list[Json], taint: str) -> bool:
-    key, _, value = taint.rpartition(":")[0].partition("=")
-    matching = [it for it in tolerations if it.get("key", key) == key]
-    return any(it.get("operator") == "Exists" or it.get("value", "") == value for it in matching)
+            yield f"volume size: {volume}", {shown_quantity(amount)}, set[Fraction](claims[volume]) or None
 
 
 def workloads(page: Page, facts: Facts) -> Claims:
@@ -296,7 +294,7 @@ def placement(name: str, row: Row, spec: Json, facts: Facts) -> Claims:
 
     holders = {"the RuntimeClass": by_class, "a toleration": spec}
     holder = holders.get(row.get("Taint tolerated by", ""), {})
-    yield f"workload tolerations: {name}", True, all(tolerates(holder.get("tolerations", []), it) for it in taints)
+    yield f"workload tolerations: {name}", True, tolerates(holder.get("tolerations", []), map(parse_taint, taints))
 
 
 def single_points(page: Page, facts: Facts) -> Claims:

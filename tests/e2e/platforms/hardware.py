@@ -3,9 +3,10 @@
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from kit.kubernetes import quantity
+
 GB = 10**9
 HUGE_PAGES_KIB = {"hugepages-2Mi": 2048, "hugepages-1Gi": 1048576}
-UNITS = {"Ki": 2**10, "Mi": 2**20, "Gi": 2**30, "Ti": 2**40, "m": 0.001}
 
 
 @dataclass
@@ -45,11 +46,6 @@ def machine_of(host):
     """A system's name can end with its GPUs. An unlisted system gets the plan's CPU count and no disks."""
     listed = (machine for name, machine in MACHINES.items() if host["system"].startswith(name))
     return next(listed, Machine(2, int(host["capacity"]["cpu"]) // 2))
-
-
-def quantity(text):
-    number = text.rstrip("KMGTim")
-    return round(int(number) * UNITS.get(text[len(number) :], 1), 3)
 
 
 def write(path, text):

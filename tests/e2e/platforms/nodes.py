@@ -1,10 +1,10 @@
 """Starts a control plane that restricts kubelets, and compares the registered nodes with the plan."""
 
 import kubelet
-from hardware import quantity
 
 from kit import control_plane
 from kit.bundle import planned_nodes
+from kit.kubernetes import quantity
 from kit.runner import sh
 
 # Each distribution sets this label itself.

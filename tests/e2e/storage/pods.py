@@ -1,16 +1,15 @@
 """Resolves the volumes, variables and command of a pod's containers."""
 
 import base64
-import re
 from pathlib import Path
 
 import containers
 
 from kit import api
+from kit.kubernetes import quantity
 from kit.pods import environment, expand
 
 SOURCES = {"secret": "Secret", "configMap": "ConfigMap"}
-UNITS = {"": 1, "m": 0.001, "Mi": 2**20, "Gi": 2**30}
 
 
 def data(kind, namespace, name):
@@ -66,9 +65,8 @@ def directory(pod, volume):
 def resource(container, field):
     """A missing value stands for the size of the node."""
     section, name = field.split(".")
-    quantity = container["resources"].get(section, {}).get(name, "8Gi" if name == "memory" else "2")
-    number, unit = re.fullmatch(r"(\d+)(\D*)", quantity).groups()
-    return str(max(1, int(int(number) * UNITS[unit])))
+    amount = container["resources"].get(section, {}).get(name, "8Gi" if name == "memory" else "2")
+    return str(max(1, int(quantity(amount))))
 
 
 def referenced(pod, container, source):

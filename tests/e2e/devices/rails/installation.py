@@ -12,6 +12,7 @@ from rails.project import BUILD, NOT_RDMA, Project, chart_values
 from kit import api
 from kit.bundle import objects
 from kit.control_plane import kubectl
+from kit.kubernetes import tolerates
 from kit.namespaces import check
 from kit.runner import sh
 
@@ -30,14 +31,9 @@ def allocations(pool):
     return pool.get("status", {}).get("allocations") or []
 
 
-def tolerates(toleration, taint):
-    keys = ["key", "effect"] if toleration.get("operator") == "Exists" else ["key", "effect", "value"]
-    return all(toleration.get(key) in (None, taint.get(key)) for key in keys)
-
-
 def has_feature_discovery(host):
     tolerations = chart_values("node-feature-discovery")["worker"].get("tolerations", [])
-    return all(any(tolerates(toleration, taint) for toleration in tolerations) for taint in host["taints"])
+    return tolerates(tolerations, host["taints"])
 
 
 def join(host, has_nics):

@@ -8,7 +8,6 @@ from typing import Any, NamedTuple
 from kit.bundle import load, objects
 
 SECONDS = {"": 1, "s": 1, "m": 60, "h": 3600, "d": 86400}
-BYTES = {"": 1, "k": 1e3, "M": 1e6, "G": 1e9, "T": 1e12, "Ki": 2**10, "Mi": 2**20, "Gi": 2**30, "Ti": 2**40}
 
 
 def get(value: Any, *keys: str, default: Any = None) -> Any:
@@ -19,11 +18,6 @@ def get(value: Any, *keys: str, default: Any = None) -> Any:
 
 def seconds(duration: str) -> int:
     return sum(int(number) * SECONDS[unit] for number, unit in re.findall(r"(\d+)([a-z]*)", duration))
-
-
-def quantity(text: str) -> float:
-    number, unit = re.fullmatch(r"([\d.]+)(\D*)", str(text)).groups()
-    return float(number) * BYTES[unit]
 
 
 def selects(selector: dict, labels: dict[str, str]) -> bool:

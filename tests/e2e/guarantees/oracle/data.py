@@ -2,7 +2,8 @@
 
 from collections.abc import Iterator
 
-from oracle.bundle import Bundle, get, quantity, seconds
+from kit.kubernetes import quantity
+from oracle.bundle import Bundle, get, seconds
 
 # Selene saved checkpoints at 40% of its peak rate (arXiv 2104.04473).
 CHECKPOINT_EFFICIENCY = 0.4

@@ -6,8 +6,9 @@ Sources: kubernetes.io, "Manage HugePages", "CPU Management Policies" and "Topol
 import re
 
 from cells import Cell
-from values import Json, dig, quantity
+from values import Json, dig
 
+from kit.kubernetes import quantity
 from oracle.bundles import Bundle
 from oracle.nodes import Node
 from oracle.pods import Pod

@@ -5,9 +5,10 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from values import Json, dig, quantity
+from values import Json, dig
 
 from kit.bundle import load
+from kit.kubernetes import quantity
 from oracle.bundles import Bundle
 
 Resource = tuple[str, float]

@@ -3,10 +3,9 @@
 Sources: kubernetes.io, "Assigning Pods to Nodes", "Taints and Tolerations" and "Runtime Class".
 """
 
-import re
-
 from values import Json, dig
 
+from kit.kubernetes import parse_taint, tolerates
 from oracle.bundles import Bundle
 from oracle.nodes import Node
 from oracle.pods import Pod
@@ -44,14 +43,14 @@ def check_pod(_bundle: Bundle, node: Node, pod: Pod) -> Violations:
 
     tolerations = pod.spec.get("tolerations", []) + scheduling.get("tolerations", [])
     for taint in node.taints:
-        if not tolerates(tolerations, taint):
+        if not tolerates(tolerations, [parse_taint(taint)]):
             yield Violation(f"the pod does not tolerate {taint}", "toleration|taint")
 
 
 def check_agents(bundle: Bundle, node: Node, _pod: Pod) -> Violations:
     """A node has devices only if their agents tolerate its taints."""
     for agent, tolerations in agent_tolerations(bundle).items():
-        if not all(tolerates(tolerations, taint) for taint in node.taints):
+        if not tolerates(tolerations, map(parse_taint, node.taints)):
             yield Violation(f"{agent} does not tolerate the pool's taints", "tolerat")
 
 
@@ -66,12 +65,3 @@ def agent_tolerations(bundle: Bundle) -> dict[str, list[Json]]:
             values = bundle.first_document(f"install/{chart}/values.yaml")
             found[chart] = dig(values, *path, default=CHART_DEFAULTS.get(chart, []))
     return found
-
-
-def tolerates(tolerations: list[Json], taint: str) -> bool:
-    key, value, effect = re.findall(r"([^=:]+)=?(.*):(\w+)", taint)[0]
-    for toleration in tolerations:
-        applies = toleration.get("effect", effect) == effect and toleration.get("key", key) == key
-        if applies and (toleration.get("operator") == "Exists" or toleration.get("value", "") == value):
-            return True
-    return False

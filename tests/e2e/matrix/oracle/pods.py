@@ -3,8 +3,9 @@
 import collections
 import re
 
-from values import Json, dig, mappings, quantity
+from values import Json, dig, mappings
 
+from kit.kubernetes import quantity
 from oracle.bundles import Bundle
 
 

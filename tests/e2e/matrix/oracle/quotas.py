@@ -1,7 +1,8 @@
 """Invariants for queues and their quotas."""
 
-from values import dig, mappings, quantity
+from values import dig, mappings
 
+from kit.kubernetes import quantity
 from oracle.bundles import Bundle
 from oracle.nodes import Node
 from oracle.pods import Pod, is_gpu
@@ -26,7 +27,8 @@ def check_kueue(bundle: Bundle, node: Node, pod: Pod) -> Violations:
     entries = mappings(bundle.all("ClusterQueue"))
     quotas = {entry["name"]: entry["nominalQuota"] for entry in entries if "nominalQuota" in entry}
     for name, amount in pod.requests.items():
-        if quantity(quotas.get(name, 0)) < amount * bundle.job.nodes:
+        # The requests are floats, and the float 0.1 exceeds the exact 100m.
+        if float(quantity(quotas.get(name, 0))) < amount * bundle.job.nodes:
             yield Violation(f"the ClusterQueue does not cover {name}", "quota|queue")
 
     for flavor in bundle.all("ResourceFlavor"):
