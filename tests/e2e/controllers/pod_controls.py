@@ -11,6 +11,7 @@ from members import merged
 
 from kit import api, control_plane, nodes
 from kit.bundle import build, examples, objects
+from kit.kubernetes import templates
 from kit.namespaces import wait
 from kit.runner import EXAMPLES
 
@@ -125,14 +126,6 @@ def compare(level):
         else:
             assert not ours[change], (change, ours[change])
     print(f"  {level} refuses {sum(map(bool, reference.values()))} of {len(reference)} pods")
-
-
-def templates(value):
-    if isinstance(value, dict) and isinstance(value.get("spec"), dict) and "containers" in value["spec"]:
-        yield value
-    elif isinstance(value, dict | list):
-        for child in value.values() if isinstance(value, dict) else value:
-            yield from templates(child)
 
 
 def claimed_volumes(workload):

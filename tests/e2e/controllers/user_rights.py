@@ -7,11 +7,11 @@ import lab
 import members
 import yaml
 from members import QUEUE, TIME_LIMIT, in_pod, label, merged, named, running
-from pod_controls import templates
 from security_model import CLAIM, LOGIN, as_jobset, volume
 
 from kit import api, control_plane, nodes
 from kit.bundle import build, load
+from kit.kubernetes import templates
 from kit.namespaces import wait
 from kit.runner import aic
 

@@ -9,6 +9,7 @@ from typing import Any
 
 from kit import api, control_plane, nodes
 from kit.bundle import contents, objects, planned_nodes, read_plan
+from kit.kubernetes import group_of
 
 Object = dict[str, Any]
 
@@ -43,10 +44,6 @@ def listed(path: str) -> list[Object]:
         return api.call("GET", path, codes=(200, 404, 429, 503)).get("items", [])
     except json.JSONDecodeError:
         return []
-
-
-def group_of(item: Object) -> str:
-    return item["apiVersion"].rpartition("/")[0]
 
 
 def define(resources: list[Object], groups: set[str]) -> None:

@@ -1,7 +1,7 @@
 """Reads Kubernetes objects as Kubernetes does, without an API server."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from fractions import Fraction
 from typing import Any
 
@@ -40,3 +40,37 @@ def tolerates(tolerations: list[Json], taints: Iterable[Json]) -> bool:
         return toleration.get("operator") == "Exists" or toleration.get("value", "") == (taint.get("value") or "")
 
     return all(any(matches(toleration, taint) for toleration in tolerations) for taint in taints)
+
+
+def selects(selector: Json, labels: dict[str, str]) -> bool:
+    """Whether a label selector matches. An empty selector matches everything."""
+
+    def matches(term: Json) -> bool:
+        is_listed, exists = labels.get(term["key"]) in term.get("values", []), term["key"] in labels
+        return {"In": is_listed, "NotIn": not is_listed, "Exists": exists, "DoesNotExist": not exists}[term["operator"]]
+
+    has_labels = selector.get("matchLabels", {}).items() <= labels.items()
+    return has_labels and all(map(matches, selector.get("matchExpressions", [])))
+
+
+def group_of(item: Json) -> str:
+    """The API group, which is empty for the core group."""
+    return item["apiVersion"].rpartition("/")[0]
+
+
+def templates(value: Any) -> Iterator[Json]:
+    """Every pod or pod template, in an object of any kind."""
+    if isinstance(value, dict) and isinstance(value.get("spec"), dict) and "containers" in value["spec"]:
+        yield value
+    elif isinstance(value, dict | list):
+        for child in value.values() if isinstance(value, dict) else value:
+            yield from templates(child)
+
+
+def pod_specs(value: Any) -> list[Json]:
+    """Every mapping with a list of containers, even if its key is not `spec`."""
+    # In the schema of a CRD, `containers` is a mapping.
+    if isinstance(value, dict) and isinstance(value.get("containers"), list):
+        return [value]
+    children = value.values() if isinstance(value, dict) else value if isinstance(value, list) else []
+    return [spec for child in children for spec in pod_specs(child)]

@@ -12,6 +12,7 @@ from project import Object, conclude, create_template, expect, kernel_hugepages
 
 from kit import control_plane
 from kit.bundle import edit, load, objects
+from kit.kubernetes import pod_specs
 from kit.runner import aic
 
 DROP_IN = Path("build/hosts/gpus/kubelet.conf")
@@ -66,7 +67,7 @@ def check_configuration(before: Object, after: Object, changeable: set[str]) -> 
 
 
 def check_job(kubelet: node.Kubelet, pins_memory: bool) -> None:
-    (pod,) = judge.pod_specs(objects("build/kubernetes/workloads"))
+    (pod,) = pod_specs(objects("build/kubernetes/workloads"))
     container = pod["containers"][0]["name"]
     with worker.device_plugins(kubelet, judge.devices(pod, dgx_h100())):
         rejection = kubelet.submit("hello", pod)

@@ -5,11 +5,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-import judge
 from project import Object, expect, helm_arguments, page_commands
 
 from kit.bundle import load, objects, planned_nodes
-from kit.kubernetes import tolerates
+from kit.kubernetes import pod_specs, tolerates
 
 DEFAULT_DRIVER = {"driver/enabled": True, "driver/version": "580.173.02"}
 PLUGIN_CONFIG = {"devicePlugin/config/name": "device-plugin-config"}
@@ -125,7 +124,7 @@ def check_mirror(it: Installation) -> None:
     """Every image of an enabled operand and of the chart's pods must come from the mirror."""
     fields = active_fields(it.spec)
     sources = {field: value for field, value in fields.items() if field.endswith("/repository")}
-    for pod in judge.pod_specs(it.rendered):
+    for pod in pod_specs(it.rendered):
         sources |= {container["name"]: container["image"] for container in pod["containers"]}
 
     outside = {name: source for name, source in sources.items() if not source.startswith("mirror.example.com/")}

@@ -9,13 +9,14 @@ import random
 import re
 import subprocess
 import tempfile
-from collections.abc import Iterator
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import designs
 import node
 import yaml
 from node import Json, NotChecked
+
+from kit.kubernetes import pod_specs
 
 AGREEMENTS = ["admitted", "rightly refused", "rightly warned"]
 FAILURES = ["silently wrong", "falsely refused", "not checked"]
@@ -80,14 +81,6 @@ def force_build(aic: pathlib.Path, folder: pathlib.Path) -> Report:
     return first
 
 
-def pod_specs(value: Any) -> Iterator[Json]:
-    if isinstance(value, dict) and isinstance(value.get("containers"), list):
-        yield value
-    elif isinstance(value, (dict, list)):
-        for child in value.values() if isinstance(value, dict) else value:
-            yield from pod_specs(child)
-
-
 def operator_containers(bundle: pathlib.Path, form: str) -> list[Json]:
     """The init containers that the operator adds to a worker. The bundle can replace the Training Operator's template."""
     listing = bundle / "install/training-operator/kustomization.yaml"
@@ -111,7 +104,7 @@ def mounted_file(template: Json, path: str) -> str | None:
 def final_pods(bundle: pathlib.Path, form: str) -> dict[str, Json]:
     """The worker as its operator creates it, and the master or head, to which the operator adds no container."""
     files = sorted((bundle / "kubernetes/workloads/w").glob("*.yaml"))
-    specs = list(pod_specs([list(yaml.safe_load_all(file.read_text())) for file in files]))
+    specs = pod_specs([list(yaml.safe_load_all(file.read_text())) for file in files])
     added = operator_containers(bundle, form)
     worker = specs[-1] | {"initContainers": [*specs[-1].get("initContainers", []), *added]}
     if form not in OPERATOR_CONTAINERS:

@@ -9,6 +9,7 @@ from pathlib import Path
 from admission import Json
 
 from kit.bundle import load, objects, read_plan
+from kit.kubernetes import templates
 from kit.runner import aic, sh
 
 BUNDLE = Path("build")
@@ -102,18 +103,6 @@ def required_accounts() -> set[tuple[str, str]]:
     lines = (BUNDLE / "install/needs.tsv").read_text().splitlines()
     rows = csv.DictReader(lines, delimiter="\t", quoting=csv.QUOTE_NONE)
     return {(row["namespace"], row["name"]) for row in rows if row["kind"] == "ServiceAccount"}
-
-
-def templates(value: object) -> Iterator[Json]:
-    """Every pod or pod template, in an object of any kind."""
-    if isinstance(value, list):
-        for item in value:
-            yield from templates(item)
-    elif isinstance(value, dict):
-        if isinstance(value.get("spec"), dict) and "containers" in value["spec"]:
-            yield value
-        else:
-            yield from templates(list(value.values()))
 
 
 def pods(source: Source) -> Iterator[Json]:

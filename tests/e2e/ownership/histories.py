@@ -18,6 +18,7 @@ from lab import key
 from observer import content, owners, title, uid
 
 from kit import api, charts
+from kit.kubernetes import group_of
 from kit.runner import main
 
 HISTORIES_PER_DESIGN = 5
@@ -56,10 +57,6 @@ DESIGNS = {
 
 def namespace_of(item):
     return item["metadata"].get("namespace")
-
-
-def group_of(item):
-    return item["apiVersion"].rpartition("/")[0]
 
 
 def is_custom(item):

@@ -20,20 +20,12 @@ from analyzer import Connectivity
 from flows import Pod
 
 from kit.bundle import build, examples, objects
+from kit.kubernetes import templates
 from kit.runner import EXAMPLES, aic, main
 
 NAME = "app.kubernetes.io/name"
 EGRESS_ONLY = "default-deny.egress"
 MANAGED = {"app.kubernetes.io/managed-by": "aic"}
-
-
-def templates(value):
-    if isinstance(value, dict):
-        if "containers" in (value.get("spec") or {}):
-            yield value
-        value = list(value.values())
-    for item in value if isinstance(value, list) else []:
-        yield from templates(item)
 
 
 def generated_pods():

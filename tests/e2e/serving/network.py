@@ -6,6 +6,7 @@ from ipaddress import ip_address, ip_network
 from checkpoints import INSTALLATION
 from hub import Hub
 
+from kit.kubernetes import selects
 from kit.namespaces import add_node, ip
 from kit.runner import sh
 
@@ -32,15 +33,6 @@ def attach(name, address, has_egress):
 
     # A NetworkPolicy drops packets without an answer, as this absent router does.
     ip(name, "neighbour add 10.244.0.254 lladdr 02:00:00:00:00:fe dev eth0", "route add default via 10.244.0.254")
-
-
-def selects(selector, labels):
-    def holds(term):
-        is_listed = labels.get(term["key"]) in term["values"]
-        return {"In": is_listed, "NotIn": not is_listed}[term["operator"]]
-
-    has_labels = selector.get("matchLabels", {}).items() <= labels.items()
-    return has_labels and all(map(holds, selector.get("matchExpressions", [])))
 
 
 def allows_hub(rule):

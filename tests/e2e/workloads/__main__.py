@@ -10,9 +10,10 @@ import alerts
 import checkpoint
 import launch
 import rdma
-from pods import connect, output, pod_specs, start, wait_for_port
+from pods import connect, output, start, wait_for_port
 
 from kit.bundle import build, objects
+from kit.kubernetes import pod_specs
 from kit.runner import main, sh
 
 TRAINED = "ranks 2, loss 0.000"

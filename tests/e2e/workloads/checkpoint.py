@@ -4,9 +4,10 @@ import os
 import signal
 from pathlib import Path
 
-from pods import connect, pod_specs, start
+from pods import connect, start
 
 from kit.bundle import DESIGN, objects
+from kit.kubernetes import pod_specs
 from kit.runner import aic
 
 SITE = """\

@@ -5,9 +5,10 @@ import re
 import shutil
 from pathlib import Path
 
-from pods import connect, output, pod_specs, start, wait_for_port
+from pods import connect, output, start, wait_for_port
 
 from kit.bundle import DESIGN, objects
+from kit.kubernetes import pod_specs
 from kit.runner import aic, sh
 
 SITE = """\

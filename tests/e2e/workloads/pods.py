@@ -10,13 +10,6 @@ from kit.pods import environment, expand, setpriv
 from kit.runner import sh
 
 
-def pod_specs(value):
-    if isinstance(value, dict) and "containers" in value:
-        return [value]
-    children = value.values() if isinstance(value, dict) else value if isinstance(value, list) else []
-    return [spec for child in children for spec in pod_specs(child)]
-
-
 def connect(names):
     """Creates one network namespace for each DNS name."""
     add_node("switch")

@@ -1,11 +1,11 @@
 """The final objects and Helm values of a bundle."""
 
 import re
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from kit.bundle import load, objects
+from kit.kubernetes import templates
 
 SECONDS = {"": 1, "s": 1, "m": 60, "h": 3600, "d": 86400}
 
@@ -18,15 +18,6 @@ def get(value: Any, *keys: str, default: Any = None) -> Any:
 
 def seconds(duration: str) -> int:
     return sum(int(number) * SECONDS[unit] for number, unit in re.findall(r"(\d+)([a-z]*)", duration))
-
-
-def selects(selector: dict, labels: dict[str, str]) -> bool:
-    def matches(term: dict) -> bool:
-        is_listed, exists = labels.get(term["key"]) in term.get("values", []), term["key"] in labels
-        return {"In": is_listed, "NotIn": not is_listed, "Exists": exists, "DoesNotExist": not exists}[term["operator"]]
-
-    has_labels = selector.get("matchLabels", {}).items() <= labels.items()
-    return has_labels and all(map(matches, selector.get("matchExpressions", [])))
 
 
 class Pod(NamedTuple):
@@ -58,14 +49,6 @@ class Pod(NamedTuple):
         if not deepest or deepest.get("readOnly"):
             return {}
         return next(volume for volume in self.spec["volumes"] if volume["name"] == deepest["name"])
-
-
-def templates(value: Any) -> Iterator[dict]:
-    if isinstance(value, dict) and get(value, "spec", "containers"):
-        yield value
-    elif isinstance(value, dict | list):
-        for child in value.values() if isinstance(value, dict) else value:
-            yield from templates(child)
 
 
 class Bundle:

@@ -9,7 +9,8 @@ from collections.abc import Iterator
 
 import yaml
 
-from oracle.bundle import Bundle, get, selects
+from kit.kubernetes import selects
+from oracle.bundle import Bundle, get
 
 GPU = "nvidia.com/gpu"
 TIME_LIMIT = "kueue.x-k8s.io/max-exec-time-seconds"

@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 from ipaddress import ip_address, ip_network
 
-from oracle.bundle import Bundle, Pod, get, selects
+from kit.kubernetes import selects
+from oracle.bundle import Bundle, Pod, get
 
 INTERNET = "203.0.113.7"
 HTTPS = {443}
