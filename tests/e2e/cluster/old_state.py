@@ -8,7 +8,7 @@ import state
 from dead_hosts import HOSTS, operate
 
 from kit import api
-from kit.bundle import edit
+from kit.bundle import edit, write_rollout
 from kit.runner import aic, sh
 
 JOB = """storage files : nfs { server = "192.168.1.5:/export", capacity = 1TB }
@@ -24,11 +24,6 @@ GATEWAY = 'gateway web { from = 192.168.1.0/24, addresses = 192.168.1.210, certi
 RECORDER = """echo "$*" >>../calls
 ! grep -qsFx -- "$*" ../failing
 """
-
-
-def write_rollout() -> None:
-    Path("rollout.sh").write_text(aic("rollout", "build", "--script"))
-    aic("build")
 
 
 def set_boot(host: str, boot: str) -> None:

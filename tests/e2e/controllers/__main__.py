@@ -31,7 +31,7 @@ from dra import suite as dra_suite
 from jobs import namespace_list, suite
 from recovery import suite as recovery_suite
 
-from kit.bundle import build, diagnostics, examples, without_extras
+from kit.bundle import build, diagnostics, examples, json_report, without_extras
 from kit.runner import EXAMPLES, aic, main
 
 CASES = Path(__file__).with_name("cases")
@@ -56,7 +56,7 @@ def compare(order):
     codes = {entry["code"] for entry in diagnostics()}
     allow_errors()
     aic("build", "cluster.aic", "-o", "build")
-    capacity = json.loads(aic("capacity", "cluster.aic", "--format", "json", codes=(0, 1)))
+    capacity = json_report("capacity", "cluster.aic")
     lab.install()
     seen = lab.submit(*order)
     started = {entry["name"]: seen[entry["name"]] for entry in capacity["workloads"]}

@@ -2,7 +2,6 @@
 
 import base64
 import collections
-import json
 import os
 import subprocess
 import threading
@@ -12,9 +11,9 @@ from pathlib import Path
 import yaml
 
 from kit import api, control_plane, nodes
-from kit.bundle import load
+from kit.bundle import json_report, load
 from kit.namespaces import wait
-from kit.runner import aic, sh
+from kit.runner import sh
 
 PROGRAMS = Path(os.environ["AIC_CONTROLLERS"])
 KUEUE = "kueue.x-k8s.io/v1beta2"
@@ -201,7 +200,7 @@ def install(example=None):
     nodes.join(example)
     for directory in ("namespaces", "runtime", "storage"):
         apply(directory)
-    nodes.add_addon_pods(json.loads(aic("capacity", "--format", "json", codes=(0, 1)))["addons"])
+    nodes.add_addon_pods(json_report("capacity")["addons"])
     start_kueue()
     apply("scheduling")
     apply("policy")

@@ -1,6 +1,5 @@
 """In each seeded situation, `aic check` must name the planted cause, and its change must start the pod."""
 
-import json
 import random
 import re
 import shlex
@@ -10,6 +9,7 @@ from pathlib import Path
 import lab
 
 from kit import api
+from kit.bundle import json_report
 from kit.namespaces import wait
 from kit.runner import aic, sh
 
@@ -120,7 +120,7 @@ def explain():
     Path("dump.json").write_text(
         kubectl("get nodes,pods,workloads,localqueues,clusterqueues,resourceflavors -A -o json")
     )
-    found = json.loads(aic("check", "dump.json", "--no-design", "--format", "json", codes=(0, 1)))["diagnostics"]
+    found = json_report("check", "dump.json", "--no-design")["diagnostics"]
     return next(entry for entry in found if entry["code"] == "AIC1603" and "/mine`" in entry["message"])
 
 

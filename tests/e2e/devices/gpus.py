@@ -1,7 +1,6 @@
 """The GPU tests. Each compares a group of designs with their plans, and with the recorded results."""
 
 import itertools
-import json
 import os
 import shutil
 import tomllib
@@ -12,7 +11,7 @@ from bundle import Bundle
 from comparison import Comparison
 
 from kit import gpu_records
-from kit.bundle import installable_examples
+from kit.bundle import installable_examples, passes_check
 from kit.runner import EXAMPLES, REPOSITORY, aic
 
 
@@ -29,11 +28,6 @@ def save(name, text):
     path.write_text(text)
     aic("fmt", path)
     return path
-
-
-def passes_check(path):
-    report = json.loads(aic("check", path, "--format", "json", codes=(0, 1)))
-    return all(entry["severity"] != "error" for entry in report["diagnostics"])
 
 
 def generated(paths):

@@ -17,16 +17,12 @@ from rollout import Failed, Rollout
 from stand_ins import Pods
 from verdicts import Result, summary
 
+from kit.bundle import passes_check
 from kit.namespaces import isolate
 from kit.runner import aic, sh
 
 PROJECT = Path("/var/tmp/project")
 OLD, NEW = PROJECT / "old", PROJECT / "build"
-
-
-def passes_check() -> bool:
-    report = json.loads(aic("check", "--format", "json", codes=(0, 1)))
-    return all(diagnostic["severity"] != "error" for diagnostic in report["diagnostics"])
 
 
 def save_design(directory: Path) -> None:

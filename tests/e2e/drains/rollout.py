@@ -1,6 +1,5 @@
 """Runs the commands of a rollout, and replaces each playbook with its requests to the Kubernetes API."""
 
-import json
 import os
 import re
 import shlex
@@ -16,7 +15,7 @@ import yaml
 from stand_ins import Pods
 
 from kit import api
-from kit.bundle import planned_nodes
+from kit.bundle import install_plan, planned_nodes
 
 # A wait is stuck if it is blocked, and no pod has changed for this time. kubectl repeats an eviction every 5 s.
 STUCK_SECONDS = 20
@@ -32,10 +31,6 @@ MANAGER_SETTINGS = ("cpuManager", "memoryManager", "topologyManager", "reserved"
 
 class Failed(Exception):
     """A command of the rollout has failed or is stuck."""
-
-
-def install_plan(bundle: Path) -> dict:
-    return json.loads((bundle / "hosts/install-plan.json").read_text())
 
 
 def disruptive_settings(bundle: Path, host: dict) -> dict[str, object]:

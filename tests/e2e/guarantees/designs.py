@@ -1,6 +1,5 @@
 """Writes and builds the design for some rows under one setting."""
 
-import json
 import tempfile
 from pathlib import Path
 from string import Template
@@ -10,7 +9,7 @@ from oracle.bundle import Bundle
 from rows import Row
 from settings import IMAGES, Setting
 
-from kit.runner import aic
+from kit.bundle import json_report
 
 HARDWARE = [
     "host head : server_1u",
@@ -76,7 +75,7 @@ def build(rows: list[Row], setting: Setting) -> tuple[Bundle | None, list[Diagno
         design, output = Path(directory, "cluster.aic"), Path(directory, "build")
         design.write_text(text(rows, setting))
 
-        report = json.loads(aic("build", design, "-o", output, *LOWERED, "--format", "json", codes=(0, 1)))
+        report = json_report("build", design, "-o", output, *LOWERED)
         bundle = None if report["summary"]["errors"] else Bundle(output)
 
     source = lines(rows, setting)

@@ -9,7 +9,7 @@ from pathlib import Path
 from definitions import chart, write
 
 from kit import control_plane, downloads, nodes
-from kit.bundle import DESIGN, edit
+from kit.bundle import DESIGN, edit, write_rollout
 from kit.control_plane import kubectl
 from kit.runner import aic
 
@@ -48,11 +48,6 @@ def expect(process: subprocess.Popen, *texts: str, fails: bool = False) -> None:
     assert bool(code) == fails and all(text in output for text in texts), output
 
 
-def plan_rollout() -> None:
-    Path("rollout.sh").write_text(aic("rollout", "build", "--script"))
-    aic("build")
-
-
 def start_rollout() -> subprocess.Popen:
     return start("sh", "rollout.sh", "--yes")
 
@@ -69,7 +64,7 @@ def test_rollout() -> None:
     install()
 
     downloads.change_model(1, 2)
-    plan_rollout()
+    write_rollout()
     old, process = downloads.servers(), start_rollout()
     downloads.end_job("download", 2, "Failed", held=downloads.SERVERS)
     expect(process, "has failed", "The rollout is not complete", fails=True)
@@ -126,7 +121,7 @@ def test_own_secret() -> None:
 
     kubectl("delete secret token --namespace=models")
     downloads.change_model(1, 2)
-    plan_rollout()
+    write_rollout()
     old = downloads.servers(), downloads.jobs()
     expect(start_rollout(), "No workload was changed", "kubectl create secret generic token", fails=True)
     assert (downloads.servers(), downloads.jobs()) == old

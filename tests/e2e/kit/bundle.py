@@ -59,7 +59,27 @@ def build(example, edits=(), extra=""):
 
     DESIGN.write_text(f"{DESIGN.read_text()}\n{extra}\n")
     state_extras()
-    aic("build", "cluster.aic", "-o", "build")
+    build_design()
+
+
+def build_design(text: str | None = None, output: str | Path = "build") -> None:
+    """Builds the design in the current directory. A text replaces the design first."""
+    if text:
+        DESIGN.write_text(text)
+    aic("build", "cluster.aic", "-o", output)
+
+
+def write_rollout() -> None:
+    """Saves the rollout of the changed design as rollout.sh, and then builds it over the deployed bundle."""
+    Path("rollout.sh").write_text(aic("rollout", "build", "--script"))
+    aic("build")
+
+
+def rollout_commands() -> list[str]:
+    """The command lines and the checks in the steps that `aic rollout build` prints."""
+    steps = aic("rollout", "build").partition("\n## ")[2]
+    found = re.findall(r"```sh\n(.*?)```|Before the next step: `(.*?)`", steps, re.DOTALL)
+    return [line for block, check in found for line in (block or check).splitlines()]
 
 
 def upgrade(*options: str) -> str:
@@ -118,8 +138,8 @@ def planned_nodes(bundle="build"):
     return [host for host in read_plan(bundle)["hosts"] if host["pool"]]
 
 
-def install_plan():
-    return json.loads(Path("build/hosts/install-plan.json").read_text())
+def install_plan(bundle: str | Path = "build") -> dict:
+    return json.loads(Path(bundle, "hosts/install-plan.json").read_text())
 
 
 def contents(bundle="build"):
@@ -128,9 +148,18 @@ def contents(bundle="build"):
     return list(csv.DictReader(lines, delimiter="\t", quoting=csv.QUOTE_NONE))
 
 
-def diagnostics():
-    return json.loads(aic("check", "--format", "json", codes=(0, 1)))["diagnostics"]
+def json_report(*arguments: str | Path) -> dict:
+    """The report of an `aic` command. The exit code 1 is accepted, because the report then has the errors."""
+    return json.loads(aic(*arguments, "--format", "json", codes=(0, 1)))
+
+
+def diagnostics(*arguments: str | Path) -> list[dict]:
+    return json_report("check", *arguments)["diagnostics"]
+
+
+def passes_check(*arguments: str | Path) -> bool:
+    return all(entry["severity"] != "error" for entry in diagnostics(*arguments))
 
 
 def capacity():
-    return json.loads(aic("capacity", "--format", "json", codes=(0, 1)))
+    return json_report("capacity")

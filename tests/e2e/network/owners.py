@@ -12,7 +12,7 @@ from ipaddress import ip_interface
 from pathlib import Path
 from typing import NamedTuple
 
-from kit.bundle import DESIGN, install_plan, load
+from kit.bundle import DESIGN, install_plan, json_report, load
 from kit.namespaces import add_node, check, failures, inside, ip, isolate, run, sysctl, wait
 from kit.runner import aic, sh
 
@@ -196,7 +196,7 @@ def verify(hosts):
         for file, command in (("addr", "ip -j addr"), ("route", "ip -j route show table all")):
             Path("results", host, f"{file}.json").write_text(run(host, command))
 
-    report = json.loads(aic("verify", DESIGN, "results", "--format", "json", codes=(0, 1)))
+    report = json_report("verify", DESIGN, "results")
     return [item for item in report["diagnostics"] if item["severity"] in ("error", "warning")]
 
 

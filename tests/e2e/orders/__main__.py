@@ -1,6 +1,5 @@
 """Checks that the lists of seeded designs can be ordered and cabled. The arguments are seeds."""
 
-import json
 import os
 import shutil
 import sys
@@ -12,6 +11,7 @@ from pathlib import Path
 import checks
 import designs
 
+from kit.bundle import json_report
 from kit.runner import aic
 
 LISTS = "network/cables.csv,network/bom.csv,network/ports.csv"
@@ -25,9 +25,9 @@ class RefusedError(Exception):
 def build(design, directory, lists=None):
     directory.mkdir(parents=True, exist_ok=True)
     (directory / "cluster.aic").write_text(design.text(lists))
-    output = aic("-C", directory, "build", "-o", "out", "--only", LISTS, "--format", "json", codes=(0, 1))
+    report = json_report("-C", directory, "build", "-o", "out", "--only", LISTS)
 
-    diagnostics = json.loads(output)["diagnostics"]
+    diagnostics = report["diagnostics"]
     for diagnostic in diagnostics:
         replaces_splitters = "installed splitter" in diagnostic["message"]
         if diagnostic["severity"] == "error" or diagnostic["code"] == NO_KNOWN_PART or replaces_splitters:

@@ -7,6 +7,7 @@ import lab
 from lab import install, says
 
 from kit import api
+from kit.bundle import build_design
 from kit.runner import sh
 
 ADMISSION = "admissionregistration.k8s.io/v1"
@@ -42,7 +43,7 @@ def assert_refused(reason):
 
 
 def test_refusals(is_tenant):
-    lab.build(designs.design(designs.JOB, designs.TENANT, settings="distribution = k3s"))
+    build_design(designs.design(designs.JOB, designs.TENANT, settings="distribution = k3s"))
     lab.start()
     api.apply(api.new("v1", "Namespace", "team"))
     if is_tenant:
@@ -77,7 +78,7 @@ def test_refusals(is_tenant):
 
 def test_recreated():
     """A rollout must not delete a job whose replacement the cluster refuses."""
-    lab.build(designs.design(designs.JOB))
+    build_design(designs.design(designs.JOB))
     lab.start()
     install()
 
@@ -106,7 +107,7 @@ def test_zones():
     spread = "pool = gpus, replicas = 2, place { spread = zone }"
     service = designs.SERVICE.replace("cpu ", f"{spread}, cpu ")
     design = designs.design(service).replace("gpus = 2,", 'gpus = 2, zone = "z{index}",')
-    lab.build(design)
+    build_design(design)
     lab.start()
     # A node outside the pool needs no label.
     api.apply(api.new("v1", "Node", "other"))
@@ -122,7 +123,7 @@ def test_zones():
 
 
 def test_needs():
-    lab.build(designs.design(designs.JOB, designs.TENANT))
+    build_design(designs.design(designs.JOB, designs.TENANT))
     lab.start()
     says(install(code=1), "Namespace team does not exist")
     api.apply(api.new("v1", "Namespace", "team"))

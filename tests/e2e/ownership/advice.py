@@ -11,6 +11,7 @@ import releases
 from collisions import settle
 from lab import advised, assert_unchanged, exists, install, says
 
+from kit.bundle import build_design
 from kit.control_plane import kubectl
 from kit.namespaces import wait
 from kit.runner import sh
@@ -98,10 +99,10 @@ def test_hotfix_in_chart():
     lab.install_design(releases.design("red"))
 
     hotfix("hot")
-    lab.build(releases.design("blue"))
+    build_design(releases.design("blue"))
     output = assert_stops(changed, "make the same change in the values and skip this check")
 
-    lab.build(releases.design("hot"))
+    build_design(releases.design("hot"))
     install(*advised(output, r"(--skip charts)\b").split())
     assert releases.settings() == {"color": "hot"}
 
@@ -110,12 +111,12 @@ def test_hotfix_in_chart():
 
     # A new hotfix stops the next upgrade again.
     hotfix("second")
-    lab.build(releases.design("blue"))
+    build_design(releases.design("blue"))
     assert_stops(changed)
 
 
 def build_and_install(text):
-    lab.build(text)
+    build_design(text)
     install()
 
 
@@ -151,7 +152,7 @@ def status():
 def interrupt_helm(signal_number):
     """Signals install.sh and its programs while Helm waits, and then lets the pod start."""
     releases.write_notes(server=WAITING)
-    lab.build()
+    build_design()
 
     command = ["build/install/install.sh", "--yes", "--no-wait"]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, process_group=0) as process:
@@ -164,7 +165,7 @@ def interrupt_helm(signal_number):
 
 def test_pending(operation):
     releases.write_notes()
-    lab.build(releases.design())
+    build_design(releases.design())
     lab.start()
     if operation == "upgrade":
         install()
@@ -202,10 +203,10 @@ def test_name_collision():
         body = designs.SERVICE.replace("shop", f"team-{name}").replace("cpu  ", "gpus = 1\n cpu  ")
         return designs.design(body, name=f"team_{name}", team=name, settings="extras = [priorities]")
 
-    lab.build(team("a"), "first")
+    build_design(team("a"), "first")
     lab.start("first")
     install(bundle="first")
-    lab.build(team("b"))
+    build_design(team("b"))
     lab.add_nodes()
     first = settle()
 
@@ -214,7 +215,7 @@ def test_name_collision():
     field = advised(output, r"PriorityClass aic-service .*\n +Name the cluster's classes in `(\w+)`")
 
     names = f'[priorities]\n  names {{ {field} = {{ service = "aic-service" }} }}'
-    lab.build(team("b").replace(f"pool {pool}", "pool cards").replace("[priorities]", names))
+    build_design(team("b").replace(f"pool {pool}", "pool cards").replace("[priorities]", names))
     install()
     assert exists("deployment", "api", "team-b")
     assert_unchanged(first, [lab.key(item) for item in lab.bundle_objects("first")])

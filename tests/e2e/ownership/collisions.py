@@ -8,6 +8,7 @@ import lab
 from lab import assert_unchanged, install, key, says, snapshot
 
 from kit import api, charts, control_plane
+from kit.bundle import build_design
 from kit.control_plane import kubectl
 from kit.namespaces import wait
 from kit.runner import sh
@@ -76,7 +77,7 @@ def add_neighbors(namespace):
 
 def test_seeded(seed):
     first, second = designs.seeded(seed)
-    lab.build(first)
+    build_design(first)
     lab.start()
     check_collisions()
 
@@ -111,10 +112,10 @@ def test_second_design():
         body = designs.SERVICE.replace("shop", f"team-{name}").replace("cpu  ", "gpus = 1\n cpu  ")
         return designs.design(body, name=f"team_{name}", team=name)
 
-    lab.build(team("a"), "first")
+    build_design(team("a"), "first")
     lab.start("first")
     install(bundle="first")
-    lab.build(team("b"))
+    build_design(team("b"))
     lab.add_nodes()
 
     shared = {key(item) for item in lab.bundle_objects()} & {key(item) for item in lab.bundle_objects("first")}
@@ -129,7 +130,7 @@ def test_second_design():
 
 
 def test_adoption():
-    lab.build(designs.design(designs.SERVICE, existing=[]))
+    build_design(designs.design(designs.SERVICE, existing=[]))
     lab.start()
     namespace = api.new("v1", "Namespace", "shop")
     namespace["metadata"]["labels"] = {"pod-security.kubernetes.io/enforce": "baseline", "team": "theirs"}

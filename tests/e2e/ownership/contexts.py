@@ -11,6 +11,7 @@ from hand_over import OTHER, claim
 from lab import assert_unchanged, exists, says
 
 from kit import api, control_plane, proxy
+from kit.bundle import build_design
 from kit.control_plane import kubectl
 
 # The design has the release gpu-operator, so that Helm also has work to do.
@@ -89,7 +90,7 @@ def test_uninstall_removal():
 
 
 def test_install():
-    lab.build(SHOP)
+    build_design(SHOP)
     lab.start()
 
     with beside_production():

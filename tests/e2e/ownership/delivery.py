@@ -7,7 +7,7 @@ import lab
 import upstream
 
 from kit import api, control_plane
-from kit.bundle import load, objects
+from kit.bundle import build_design, load, objects
 from kit.control_plane import kubectl
 
 APPLICATIONS = ("argoproj.io/v1alpha1", "Application")
@@ -52,7 +52,7 @@ def test_argocd_rename():
     def design(name):
         return designs.design(designs.SERVICE, name=name, settings="gitops = argocd, extras = []")
 
-    lab.build(design("lab"))
+    build_design(design("lab"))
     lab.start()
     upstream.create_definitions("argo-cd")
     api.apply(api.new("v1", "Namespace", "argocd"))
@@ -89,7 +89,7 @@ def uninstalls_to_retry(action, default):
 
 
 def test_flux_releases():
-    lab.build(designs.design(designs.QUEUE, existing=[], settings="gitops = flux", monitoring=True))
+    build_design(designs.design(designs.QUEUE, existing=[], settings="gitops = flux", monitoring=True))
     control_plane.start()
     upstream.create_definitions("flux")
 

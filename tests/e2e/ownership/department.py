@@ -7,6 +7,7 @@ from collisions import install_release, settle
 from lab import deletions, key, says
 
 from kit import api
+from kit.bundle import build_design
 from kit.control_plane import kubectl
 
 CHAT = 'workload chat : inference { namespace = "models", model = qwen3_0_6b, gpus = 1 }\n'
@@ -45,7 +46,7 @@ def assert_only_listed_are_gone(before, output):
 
 
 def test_department():
-    lab.build(FIRST)
+    build_design(FIRST)
     lab.start()
     kubectl("create namespace shop-staging")
     kubectl("create deployment api -n shop-staging --image=theirs")

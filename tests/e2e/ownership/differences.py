@@ -8,6 +8,7 @@ from collisions import settle
 from hand_over import OTHER
 from lab import assert_unchanged, install, says
 
+from kit.bundle import build_design
 from kit.control_plane import kubectl
 
 REPORT = """workload report : batch { namespace = "shop", image = "example.com/report:1", command = ["run", "a"], cpu = 1, memory = 1GiB }
@@ -40,7 +41,7 @@ def test_edited_job():
     first = install("--plan")
     assert "shop/report" not in first, first
 
-    lab.build(design(designs.SERVICE + REPORT.replace('"a"', '"b"')))
+    build_design(design(designs.SERVICE + REPORT.replace('"a"', '"b"')))
     second = install("--plan")
     says(second, "edited", "Job shop/report")
     assert count_unchanged(second) == count_unchanged(first) - 1, second
@@ -51,7 +52,7 @@ def test_removed_workload():
     lab.install_design(design(designs.SERVICE + REPORT + OTHER))
     before = settle()
 
-    lab.build(design(designs.SERVICE))
+    build_design(design(designs.SERVICE))
     says(install("--plan"), "Job shop/report", "Deployment web/web")
 
     # Only a rollout deletes them.

@@ -7,6 +7,7 @@ from designs import JOB, QUEUE, SERVICE, design
 from lab import exists, says
 
 from kit import api
+from kit.bundle import build_design
 from kit.control_plane import kubectl
 from kit.namespaces import wait
 from kit.runner import aic, sh
@@ -64,9 +65,9 @@ def taints():
 
 def test_removed_taint():
     """Runs only one step, because the rollout also has a playbook."""
-    lab.build(OWN_CLUSTER.replace("taint = false", f"taint = false, {TAINT}"), "deployed")
+    build_design(OWN_CLUSTER.replace("taint = false", f"taint = false, {TAINT}"), "deployed")
     lab.start("deployed")
-    lab.build(OWN_CLUSTER)
+    build_design(OWN_CLUSTER)
 
     removed = "example.com/dedicated:NoSchedule"
     kubectl(f"taint node gpu-0 gpu-1 {removed}-")
@@ -91,9 +92,9 @@ def test_labels_of_one_node():
         return [node["metadata"]["name"] for node in get(f"nodes -l team={name}")["items"]]
 
     def build(team):
-        lab.build(OWN_CLUSTER.replace("taint = false", f'taint = false, labels = {{ team = "{team}" }}, {TAINT}'))
+        build_design(OWN_CLUSTER.replace("taint = false", f'taint = false, labels = {{ team = "{team}" }}, {TAINT}'))
 
-    lab.build(OWN_CLUSTER, "deployed")
+    build_design(OWN_CLUSTER, "deployed")
     lab.start("deployed")
     before = taints()
 

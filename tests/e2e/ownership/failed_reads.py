@@ -8,6 +8,7 @@ from collisions import lookalike, settle
 from lab import assert_unchanged, attempt, exists
 
 from kit import api, proxy
+from kit.bundle import build_design
 from kit.namespaces import wait
 
 SHOP = designs.design(designs.SERVICE, settings="extras = []")
@@ -17,7 +18,7 @@ NAMESPACE = api.new("v1", "Namespace", "shop")
 
 def start_with_foreign(kind):
     """Somebody else has the bundle's object of this kind. Returns a snapshot."""
-    lab.build(SHOP)
+    build_design(SHOP)
     lab.start()
     api.apply(NAMESPACE)
 
@@ -132,7 +133,7 @@ def test_aggregated_api():
 
 def test_metrics_api():
     """The metrics API stores no objects, so its failure stops nothing."""
-    lab.build(SHOP)
+    build_design(SHOP)
     lab.start()
     break_api("metrics.k8s.io", "v1beta1")
 

@@ -7,6 +7,7 @@ import lab
 from lab import exists, install, says
 
 from kit import api, charts, control_plane
+from kit.bundle import build_design
 from kit.control_plane import kubectl
 from kit.namespaces import wait
 from kit.runner import sh
@@ -58,11 +59,11 @@ def test_deleted_namespace():
 
 def test_deleted_addon():
     """Other people's objects have the name and the label of a release."""
-    lab.build(designs.design(OTHER))
+    build_design(designs.design(OTHER))
     lab.start()
     lab.write_chart("wiki", "1.0.0")
     shutil.copytree(charts.DIRECTORY / "wiki", "wiki")
-    lab.build(designs.design(OTHER + 'addon wiki { chart = "./wiki" }'))
+    build_design(designs.design(OTHER + 'addon wiki { chart = "./wiki" }'))
     install()
     assert "  change " not in install("--plan")
 
@@ -96,7 +97,7 @@ def test_uninstall():
 volume data { storage = files, size = 10GB, access = read_write_many }
 workload files_ui : service { namespace = "data", image = "example.com/ui:1", cpu = 1, memory = 1GiB, mount { volume = data, path = "/data" } }
 """
-    lab.build(designs.design(volumes + designs.QUEUE + OTHER, monitoring=True))
+    build_design(designs.design(volumes + designs.QUEUE + OTHER, monitoring=True))
     lab.start()
 
     # A chart has a volume, and somebody else uses Kueue.

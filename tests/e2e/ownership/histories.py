@@ -18,6 +18,7 @@ from lab import key
 from observer import content, owners, title, uid
 
 from kit import api, charts
+from kit.bundle import build_design
 from kit.kubernetes import group_of
 from kit.runner import main
 
@@ -348,7 +349,7 @@ class Step(observer.Script):
 
 
 def start(text):
-    lab.build(text)
+    build_design(text)
     lab.start()
 
     # As in the upstream charts, Helm deletes the CRDs of Kueue with the release, and keeps the CRD of JobSet.

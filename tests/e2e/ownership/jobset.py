@@ -8,7 +8,7 @@ from lab import assert_unchanged, deletions, install, says
 from ordinary import unpack_earlier_project
 
 from kit import api, charts
-from kit.bundle import DESIGN, load
+from kit.bundle import DESIGN, build_design, load
 from kit.control_plane import kubectl
 
 CRD = "jobsets.jobset.x-k8s.io"
@@ -22,7 +22,7 @@ def design(body):
 
 
 def start(body):
-    lab.build(design(body))
+    build_design(design(body))
     upstream.start("jobset", "jobset-0.11.1")
     install()
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import yaml
 
 from kit import api, charts, control_plane, nodes
-from kit.bundle import DESIGN, load, planned_nodes
+from kit.bundle import build_design, load, planned_nodes
 from kit.control_plane import create, kubectl
 from kit.runner import aic, replace_program, sh
 
@@ -31,12 +31,6 @@ CLASSES = ("RuntimeClass", "PriorityClass")
 
 # The charts that get no stand-in.
 upstream_charts = set()
-
-
-def build(text=None, output="build"):
-    if text:
-        DESIGN.write_text(text)
-    aic("build", "cluster.aic", "-o", output)
 
 
 def bundle_objects(bundle="build"):
@@ -156,7 +150,7 @@ def uninstall():
 
 def install_design(text):
     """Starts a cluster that has this design."""
-    build(text)
+    build_design(text)
     start()
     install()
 
@@ -166,7 +160,7 @@ def write_rollout(text):
     shutil.rmtree("deployed", ignore_errors=True)
     shutil.copytree("build", "deployed")
 
-    build(text)
+    build_design(text)
     save_rollout(aic("rollout", "deployed", "build", "--script"))
 
 

@@ -7,6 +7,7 @@ from hand_over import OTHER
 from lab import assert_unchanged, deletions, exists, says
 
 from kit import api
+from kit.bundle import build_design
 from kit.control_plane import kubectl
 
 COPIES = ["namespace/shop", "service/shop/other", "deployment/shop/canary"]
@@ -17,7 +18,7 @@ def test_queue():
         return designs.design(queues, ["gpu_operator", "scheduler", "namespaces"], settings="extras = []")
 
     research = "queue research { gpus = 2 }\n"
-    lab.build(design('queue batch { gpus = 2, namespace = "shop" }\n' + research))
+    build_design(design('queue batch { gpus = 2, namespace = "shop" }\n' + research))
     lab.start()
     for name in ["shop", "research"]:
         api.apply(api.new("v1", "Namespace", name))

@@ -8,7 +8,7 @@ import lab
 from collisions import settle
 
 from kit import api, control_plane
-from kit.bundle import DESIGN
+from kit.bundle import DESIGN, build_design
 from kit.runner import REPOSITORY, sh
 
 TEAM = "team1"
@@ -74,7 +74,7 @@ def changes(before, after):
 
 def test_tenant():
     shutil.copy(REPOSITORY / "tests/sites/mlbatch/cluster.aic", DESIGN)
-    lab.build()
+    build_design()
     prepare_site()
 
     lab.become_tenant(TEAM, RULES)

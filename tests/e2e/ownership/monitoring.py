@@ -8,6 +8,7 @@ from collisions import settle
 from lab import assert_unchanged, install, says
 
 from kit import api, charts
+from kit.bundle import build_design
 from kit.runner import sh
 
 CHART = "kube-prometheus-stack"
@@ -21,7 +22,7 @@ def design(body=""):
 
 
 def start(body=""):
-    lab.build(design(body))
+    build_design(design(body))
     upstream.start(CHART, OLD_CHART)
 
 
@@ -93,7 +94,7 @@ def test_scaled():
     start()
     install()
     sh("kubectl", "scale", "deployment", f"{CHART}-operator", "-n", "monitoring", "--replicas=2")
-    lab.build(design('addon kube_prometheus_stack { values { "grafana" { "ingress" { enabled = true } } } }'))
+    build_design(design('addon kube_prometheus_stack { values { "grafana" { "ingress" { enabled = true } } } }'))
 
     assert_stops([], f"Deployment monitoring/{CHART}-operator")
     says(install("--skip", "charts", code=1), "UPGRADE FAILED", "conflict")

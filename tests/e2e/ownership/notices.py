@@ -10,6 +10,7 @@ import lab
 import yaml
 from lab import exists, install, says
 
+from kit.bundle import build_design
 from kit.runner import replace_program
 
 NOTICE = "Notice: a new version of this program is available."
@@ -44,7 +45,7 @@ def use_credential_plugin():
 
 def test_notice(add_notice):
     text = designs.design(designs.SERVICE + designs.JOB, existing=[], settings="extras = []")
-    lab.build(text)
+    build_design(text)
     lab.start()
     add_notice()
     says(lab.run("kubectl", "get", "nodes"), NOTICE)
@@ -63,7 +64,7 @@ def test_notice(add_notice):
 
 def test_ready(add_notice):
     """The last lines also name the user's kubeconfig, and not the private copy."""
-    lab.build(designs.design(designs.SERVICE + designs.JOB, settings="extras = []"))
+    build_design(designs.design(designs.SERVICE + designs.JOB, settings="extras = []"))
     lab.start()
     add_notice()
 

@@ -11,6 +11,7 @@ from failed_reads import SHOP, missing_page
 from lab import deletions, exists, says
 
 from kit import api, proxy
+from kit.bundle import build_design
 from kit.namespaces import wait
 from kit.runner import sh
 
@@ -40,7 +41,7 @@ class MovingPod(observer.Script):
 
 
 def test_operate():
-    lab.build(SHOP)
+    build_design(SHOP)
     lab.start()
     add_pod("training", "a-0", gpus=1)
     add_pod("manager-0", "a-0", app="nvidia-mig-manager")
@@ -100,7 +101,7 @@ def test_acceptance():
 volume data { storage = files, size = 10GB, access = read_write_many }
 """
     user = designs.JOB.replace("gpus = 1", 'gpus = 1, mount { volume = data, path = "/data" }')
-    lab.build(designs.design(storage + user, settings="extras = [acceptance]"))
+    build_design(designs.design(storage + user, settings="extras = [acceptance]"))
     lab.start()
     lab.install("--no-workloads")
 

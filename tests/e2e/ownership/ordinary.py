@@ -13,7 +13,7 @@ from hand_over import OTHER
 from lab import assert_unchanged, install, says, snapshot
 
 from kit import api, charts
-from kit.bundle import DESIGN, EPHEMERAL_METRICS, edit, upgrade
+from kit.bundle import DESIGN, EPHEMERAL_METRICS, build_design, edit, upgrade
 from kit.namespaces import wait
 from kit.runner import REPOSITORY, sh
 
@@ -30,7 +30,7 @@ def assert_only_lasting_kinds_stay(empty):
 
 
 def test_empty_cluster():
-    lab.build(designs.design(EVERYTHING, existing=[], monitoring=True))
+    build_design(designs.design(EVERYTHING, existing=[], monitoring=True))
     lab.start()
     empty = settle()
 
@@ -53,7 +53,7 @@ def test_empty_cluster():
 
 
 def test_interrupted():
-    lab.build(designs.design(EVERYTHING, existing=[], monitoring=True))
+    build_design(designs.design(EVERYTHING, existing=[], monitoring=True))
     lab.start()
 
     # Each run gets one release further.
@@ -74,7 +74,7 @@ def test_interrupted():
 def test_manifest():
     data = {"large": "x" * 200_000, "lines": "a\n\tb\n", "number": "007", "text": 'é "\\ 日本'}
     Path("own.yaml").write_text(json.dumps(api.new("v1", "ConfigMap", "own", data=data)))
-    lab.build(designs.design('workload own : manifest { file = "own.yaml" }'))
+    build_design(designs.design('workload own : manifest { file = "own.yaml" }'))
     lab.start()
 
     # A login shell exports this variable.
@@ -87,14 +87,14 @@ def test_manifest():
 def test_volcano():
     """Volcano's controller, and not the pod template, names the queue."""
     job = designs.QUEUE.replace("batch {", 'training { form = volcano, nodes = 2, command = ["torchrun", "t.py"],')
-    lab.build(designs.design(job).replace("kueue", "volcano"))
+    build_design(designs.design(job).replace("kueue", "volcano"))
     lab.start()
     install()
     assert api.items("batch.volcano.sh/v1alpha1", "Job")
 
 
 def test_full_quota():
-    lab.build(designs.design(designs.JOB, designs.TENANT))
+    build_design(designs.design(designs.JOB, designs.TENANT))
     lab.start()
     api.apply(api.new("v1", "Namespace", "team"))
     api.apply(api.new("v1", "ResourceQuota", "site", "team", spec={"hard": {"requests.nvidia.com/gpu": "0"}}))
@@ -108,7 +108,7 @@ def test_full_quota():
 def test_jobs_only():
     job = designs.JOB.replace("gpus = 1", 'gpus = 1, service_account = "default"')
     patch = 'patch policies { target = "NetworkPolicy/*/*", merge = "$patch: delete" }'
-    lab.build(designs.design(job + patch, designs.TENANT))
+    build_design(designs.design(job + patch, designs.TENANT))
     lab.start()
     api.apply(api.new("v1", "Namespace", "team"))
     lab.become_tenant("team", [{"apiGroups": ["batch"], "resources": ["jobs"], "verbs": ["create", "get", "list"]}])
@@ -119,7 +119,7 @@ def test_jobs_only():
 
 
 def test_renamed():
-    lab.build(designs.design(EVERYTHING, existing=[]))
+    build_design(designs.design(EVERYTHING, existing=[]))
     lab.start()
     install()
     settle()

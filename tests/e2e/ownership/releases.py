@@ -9,6 +9,7 @@ from collisions import settle
 from lab import assert_unchanged, exists, install, revisions, says
 
 from kit import api
+from kit.bundle import build_design
 from kit.control_plane import kubectl
 from kit.runner import sh
 
@@ -68,7 +69,7 @@ def test_volume_once(condition):
     kubectl("delete configmap settings -n notes")
     before = settle()
     for color in ("red", "blue"):
-        lab.build(design(color))
+        build_design(design(color))
         output = install(code=1)
         says(output, "would delete PersistentVolumeClaim notes/notes")
         assert_unchanged(before)
@@ -95,7 +96,7 @@ def test_random_content():
     lab.install_design(design())
 
     assert_second_run_changes_nothing()
-    lab.build()
+    build_design()
     assert_second_run_changes_nothing()
 
 
@@ -135,12 +136,12 @@ def test_changed_local_chart():
     write_notes()
     lab.install_design(design())
 
-    lab.build(design("blue"))
+    build_design(design("blue"))
     assert_upgrades("notes")
     assert settings() == {"color": "blue"}
 
     write_notes(settings=SETTINGS.replace("{color", "{size: large, color"))
-    lab.build()
+    build_design()
     assert_upgrades("notes")
     assert settings() == {"color": "blue", "size": "large"}
 
@@ -162,13 +163,13 @@ def test_changed_remote_chart():
 
     lab.install_design(designs.design(designs.QUEUE, settings="extras = []"))
 
-    lab.build(with_addon('values { color = "blue" }'))
+    build_design(with_addon('values { color = "blue" }'))
     assert_upgrades("kueue")
     says(sh("helm", "get", "values", "kueue", "-n", "kueue-system"), "color: blue")
 
     [release] = lab.bundle_releases()
     version = release["version"].rpartition(".")[0] + ".99"
-    lab.build(with_addon(f'version = "{version}", values {{ color = "blue" }}'))
+    build_design(with_addon(f'version = "{version}", values {{ color = "blue" }}'))
     lab.write_chart("kueue", version)
     assert_upgrades("kueue")
 
@@ -182,7 +183,7 @@ def test_changed_by_hand():
     """Helm copies the labels of a release to each new revision, whoever creates it."""
     write_notes()
     lab.install_design(design())
-    lab.build(design("blue"))
+    build_design(design("blue"))
     install()
 
     for command in (["rollback", "notes", "1"], ["upgrade", "notes", "./notes", "--set", "color=red"]):

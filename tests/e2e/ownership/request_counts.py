@@ -12,7 +12,7 @@ import designs
 import lab
 
 from kit import charts
-from kit.bundle import load
+from kit.bundle import build_design, load
 from kit.runner import replace_program, sh
 
 LIMIT = 1.5
@@ -77,7 +77,7 @@ def count_requests(bundle):
 
 def test_requests(design):
     binary = released_binary()
-    lab.build(DESIGNS[design])
+    build_design(DESIGNS[design])
     sh(binary, "build", "cluster.aic", "-o", "released")
     assert bool(lab.bundle_releases()) == (design == "charts")
 

@@ -11,6 +11,7 @@ from collisions import settle
 from lab import assert_unchanged, deletions, exists, says
 
 from kit import api
+from kit.bundle import build_design
 from kit.control_plane import kubectl
 from kit.namespaces import wait
 
@@ -51,7 +52,7 @@ def start():
     # A script that waits for a protected object must fail soon.
     os.environ["AIC_TIMEOUT"] = "60"
 
-    lab.build(design())
+    build_design(design())
     lab.start()
     threading.Thread(target=protect_used_objects, daemon=True).start()
 

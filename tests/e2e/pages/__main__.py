@@ -1,7 +1,6 @@
 """Checks the first page of each bundle. The arguments are test names. See README.md."""
 
 import itertools
-import json
 import random
 import shutil
 import string
@@ -18,7 +17,7 @@ import tables
 from facts import Facts, Json, pods_of
 from page import Page, codes, links
 
-from kit.bundle import read_plan
+from kit.bundle import json_report, read_plan
 from kit.runner import EXAMPLES, REPOSITORY, aic
 
 SITES = REPOSITORY / "tests/sites"
@@ -42,7 +41,7 @@ PATCHED = (
 def build(project: Path, output: Path) -> list[str]:
     """Returns the errors."""
     shutil.rmtree(output, ignore_errors=True)
-    report = json.loads(aic("-C", project, "build", "-o", output, "--format", "json", codes=(0, 1)))
+    report = json_report("-C", project, "build", "-o", output)
     return [entry["message"] for entry in report["diagnostics"] if entry["severity"] == "error"]
 
 
@@ -193,7 +192,7 @@ def places(bundle: Path) -> dict[str, set[str]]:
 def can_rename(design: Path, text: str, name: str) -> bool:
     """The edit misses references in strings and other files, and names that are also keywords."""
     design.write_text(edits.rename(text, name, "renamed"))
-    report = json.loads(aic("-C", design.parent, "check", "--format", "json", codes=(0, 1)))
+    report = json_report("-C", design.parent, "check")
     return all(entry["severity"] != "error" for entry in report["diagnostics"])
 
 

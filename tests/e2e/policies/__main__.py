@@ -7,7 +7,6 @@ import dataclasses
 import functools
 import ipaddress
 import itertools
-import json
 import random
 import re
 import shutil
@@ -19,7 +18,7 @@ import flows
 from analyzer import Connectivity
 from flows import Pod
 
-from kit.bundle import build, examples, objects
+from kit.bundle import build, examples, json_report, objects
 from kit.kubernetes import templates
 from kit.runner import EXAMPLES, aic, main
 
@@ -236,7 +235,7 @@ def edited(seed):
     description = edits.apply(edits.ALL[seed % len(edits.ALL)], Path("edited"), random.Random(seed))
 
     lost = list(lost_connections(policies_of("build"), policies_of("edited")))
-    report = json.loads(aic("diff", "build", "edited", "--format", "json", codes=(0, 1)))
+    report = json_report("diff", "build", "edited")
     reported = [loss["message"] for loss in report["losses"] if loss["subject"].startswith("the traffic ")]
 
     print(f"  {description}: {len(lost)} lost connections")

@@ -1,13 +1,12 @@
 """Builds a design, and reads the pods of its model servers from the manifests."""
 
-import json
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
 from engines import COMMANDS
 
-from kit.bundle import objects
+from kit.bundle import json_report, objects
 from kit.pods import environment, expand
 from kit.runner import aic
 
@@ -70,7 +69,7 @@ class Bundle:
 
         with tempfile.TemporaryDirectory(dir=".") as directory:
             Path(directory, "cluster.aic").write_text(design)
-            report = json.loads(aic("-C", directory, "check", "--format", "json", codes=(0, 1)))
+            report = json_report("-C", directory, "check")
             self.diagnostics = report["diagnostics"]
             if report["summary"]["errors"]:
                 return

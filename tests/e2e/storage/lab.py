@@ -13,7 +13,7 @@ import kubelet
 import machines
 
 from kit import api, charts, control_plane, restarts
-from kit.bundle import objects
+from kit.bundle import objects, rollout_commands
 from kit.runner import aic, sh
 
 
@@ -84,12 +84,10 @@ def install_again(options="", await_operator=lambda: None):
 
 def plan():
     """Builds the changed design, and returns the lines and the checks of its rollout."""
-    steps = aic("rollout", "build").partition("\n## ")[2]
+    commands = rollout_commands()
     aic("build")
     aic("lock")
-
-    found = re.findall(r"```sh\n(.*?)```|Before the next step: `(.*?)`", steps, re.DOTALL)
-    return [line for block, check in found for line in (block or check).splitlines()]
+    return commands
 
 
 def follow(line):

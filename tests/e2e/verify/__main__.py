@@ -10,7 +10,7 @@ from pathlib import Path
 
 import stages
 
-from kit.bundle import build
+from kit.bundle import build, json_report
 from kit.namespaces import add_node, inside, ip, wait
 from kit.runner import aic, main, sh
 
@@ -63,7 +63,7 @@ def score(cables, observe, kinds, rounds):
     generator, found, total = random.Random(49), 0, 0
     for count in [0, *rounds]:
         faulty, narrow, faults = plant(cables, generator, kinds, count)
-        report = json.loads(aic("verify", "cluster.aic", observe(faulty, narrow), "--format", "json", codes=(0, 1)))
+        report = json_report("verify", "cluster.aic", observe(faulty, narrow))
         reported = [{label for label in cables if label in json.dumps(finding)} for finding in report["diagnostics"]]
         if not count:
             assert not reported, report

@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+from kit.bundle import json_report
 from kit.runner import aic, sh
 
 DESIGN = """use std
@@ -98,7 +99,7 @@ def stages(lab):
         "checkpoint",
         "etcd",
     ]
-    report = json.loads(aic("verify", "results", "--format", "json", codes=(0, 1)))
+    report = json_report("verify", "results")
     judged = {row["subject"] for row in report["coverage"] if row["passed"] + row["failed"]}
     expected = {"hosts", "GPU diagnostics", "RDMA bandwidth", "etcd latency", "local disks", "checkpoints"}
     assert expected | {"collectives in a host", "collectives across hosts"} <= judged, report

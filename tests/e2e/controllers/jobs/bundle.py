@@ -1,6 +1,5 @@
 """Installs the design in the current directory, submits its workloads and removes them again."""
 
-import json
 import re
 from pathlib import Path
 
@@ -8,7 +7,7 @@ import lab
 from jobs import kubelet, ray_dashboard, releases
 
 from kit import api, gpu_records, nodes
-from kit.bundle import capacity, load, objects
+from kit.bundle import capacity, json_report, load, objects
 from kit.namespaces import wait
 from kit.runner import aic
 
@@ -37,7 +36,7 @@ installed = []
 
 
 def diagnostics(severities=("error", "warning")):
-    found = json.loads(aic("check", "--format", "json", codes=(0, 1)))["diagnostics"]
+    found = json_report("check")["diagnostics"]
     return [entry for entry in found if entry["severity"] in severities]
 
 

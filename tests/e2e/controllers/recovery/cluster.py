@@ -1,6 +1,5 @@
 """Starts a control plane with the node lifecycle controller, and installs the design in the current directory."""
 
-import json
 from pathlib import Path
 from typing import NamedTuple
 
@@ -9,9 +8,9 @@ from jobs import bundle, kubelet, releases
 from recovery import hosts
 
 from kit import api, control_plane, gpu_records, nodes
-from kit.bundle import capacity, objects
+from kit.bundle import capacity, json_report, objects
 from kit.namespaces import wait
-from kit.runner import aic, sh
+from kit.runner import sh
 
 # Kueue deletes an annotated pod this long after the end of its grace period. No setting changes it.
 RELEASE_SECONDS = 60
@@ -35,10 +34,6 @@ def start(timers: Timers = DEFAULT_TIMERS, manager: str = "") -> None:
 
     lab.start_control_plane(server, f"--use-service-account-credentials {manager}", controllers="*")
     hosts.start(renewal_seconds=timers.detection / 5)
-
-
-def build() -> None:
-    aic("build", "cluster.aic", "-o", "build")
 
 
 def install() -> None:
@@ -79,7 +74,7 @@ def fence(host: str) -> None:
 
 def report(host: str, workload: str) -> dict:
     """The answer of aic about a workload after the loss of a host."""
-    failure = json.loads(aic("capacity", "--without", host, "--format", "json", codes=(0, 1)))["failure"]
+    failure = json_report("capacity", "--without", host)["failure"]
     return next((entry for entry in failure["pods"] if entry["name"] == workload), {})
 
 

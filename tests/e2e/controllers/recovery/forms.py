@@ -12,7 +12,7 @@ from recovery import cluster, designs, hosts
 from recovery.designs import Form
 
 from kit import api
-from kit.bundle import capacity
+from kit.bundle import build_design, capacity
 from kit.namespaces import check, failures, wait
 
 OUTAGE_SECONDS = 120
@@ -192,7 +192,7 @@ def compare(trials: list[Trial]) -> None:
 def test(scheduler: str) -> None:
     forms = selected(scheduler)
     designs.write(scheduler, forms)
-    cluster.build()
+    build_design()
 
     cluster.start(manager=MANY_FAILURES)
     cluster.install()

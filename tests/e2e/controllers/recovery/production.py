@@ -10,7 +10,7 @@ from jobs import bundle
 from recovery import cluster, hosts
 
 from kit import api
-from kit.bundle import edit
+from kit.bundle import build_design, edit
 from kit.namespaces import wait
 from kit.runner import EXAMPLES
 
@@ -25,7 +25,7 @@ KUEUE_VALUES = Path("build/install/kueue/values.yaml")
 
 def build() -> None:
     shutil.copy(EXAMPLES / "production/cluster.aic", ".")
-    cluster.build()
+    build_design()
 
 
 def job() -> dict:

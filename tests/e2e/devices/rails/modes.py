@@ -7,7 +7,7 @@ from rails.live_cluster import Cluster
 from rails.project import BUILD, use_case
 
 from kit import api, charts, control_plane, restarts
-from kit.bundle import edit, objects
+from kit.bundle import edit, objects, rollout_commands
 from kit.namespaces import check
 from kit.runner import aic
 
@@ -46,12 +46,6 @@ def install_twice(mode):
     installation.check_result()
 
 
-def printed_commands():
-    steps = aic("rollout", BUILD).partition("\n## ")[2]
-    found = re.findall(r"```sh\n(.*?)```|Before the next step: `(.*?)`", steps, re.DOTALL)
-    return [line for block, last in found for line in (block or last).splitlines()]
-
-
 def reboot(installation, host):
     """Replaces site.yml. The SR-IOV daemon's module options would override those of the bundle."""
     installation.run_command(f"sh install/operate.sh drain {host}")
@@ -86,7 +80,7 @@ def change(old, new):
     installation = cluster.installation
 
     edit(f"rdma : {old}", f"rdma : {new}")
-    commands = printed_commands()
+    commands = rollout_commands()
     check(not any("has no rule" in line for line in commands), "the rollout has a procedure for every change")
     installation.join_hosts()
 
