@@ -17,6 +17,7 @@ from daemons import STATE, eventually
 
 from kit import api
 from kit.bundle import edit
+from kit.files import write
 from kit.runner import sh
 
 HOST, PEBBLE = "chat.example.com", "acme.example.com"
@@ -46,14 +47,14 @@ def start_pebble():
         "privateKey": str(pair.key),
         "httpPort": 80,
     }
-    daemons.write(STATE / "pebble.json", json.dumps({"pebble": settings}))
+    write(STATE / "pebble.json", json.dumps({"pebble": settings}))
 
     os.environ.update(PEBBLE_VA_NOSLEEP="1", PEBBLE_WFE_NONCEREJECT="0")
     daemons.start("pebble", containers.DEBIAN / "usr/bin/pebble", "-config", "pebble.json")
     root = eventually(lambda: get(f"https://{PEBBLE}:15000/roots/0", pair.certificate))
     assert root, daemons.log("pebble").read_text()
 
-    daemons.write(STATE / "pebble-root.crt", root)
+    write(STATE / "pebble-root.crt", root)
     return STATE / "pebble-root.crt"
 
 

@@ -55,8 +55,3 @@ def make_private(directory):
     """Only this test sees later changes to the directory."""
     upper, work = (tempfile.mkdtemp(dir=STATE) for _ in range(2))
     sh("mount", "-t", "overlay", "lab", "-o", f"lowerdir={directory},upperdir={upper},workdir={work}", directory)
-
-
-def write(path, text):
-    Path(path).parent.mkdir(parents=True, exist_ok=True)
-    Path(path).write_text(text)

@@ -15,6 +15,7 @@ from daemons import STATE
 from servers import Handler, serve
 
 from kit import api
+from kit.files import write
 
 VERSION = "gateway.networking.k8s.io/v1"
 ADDRESS = "10.10.0.200"
@@ -30,7 +31,7 @@ def start():
 def publish_crds():
     repository = "kubernetes-sigs/gateway-api"
     folder = shutil.copytree(SUPPLIED / "crds/gateway-api", github.REPOSITORIES / repository / "config/crd")
-    daemons.write(folder / "kustomization.yaml", f"resources: {[file.name for file in folder.iterdir()]}")
+    write(folder / "kustomization.yaml", f"resources: {[file.name for file in folder.iterdir()]}")
     github.publish(repository)
 
 

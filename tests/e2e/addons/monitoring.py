@@ -14,6 +14,7 @@ import yaml
 from daemons import STATE, eventually
 
 from kit.bundle import load, objects
+from kit.files import write
 from kit.runner import sh
 
 RELEASE = "kube-prometheus-stack"
@@ -82,13 +83,13 @@ def start_alertmanager(chart, secrets):
     (alertmanager,) = of_kind(chart, "Alertmanager")
     for name in alertmanager["spec"].get("secrets", []):
         for key, text in secrets[name].items():
-            daemons.write(f"/etc/alertmanager/secrets/{name}/{key}", text)
+            write(f"/etc/alertmanager/secrets/{name}/{key}", text)
 
     files = secret(chart, f"alertmanager-{alertmanager['metadata']['name']}")
     configuration = yaml.safe_load(files["alertmanager.yaml"])
     configuration["route"].update(group_wait="10s", group_interval="5s")
     for name, text in (files | {"alertmanager.yaml": json.dumps(configuration)}).items():
-        daemons.write(f"/etc/alertmanager/config/{name}", text)
+        write(f"/etc/alertmanager/config/{name}", text)
 
     # Debian's program reads the default templates from this directory.
     daemons.make_private("/usr/share")
@@ -112,7 +113,7 @@ def start_prometheus(jobs):
         "rule_files": ["rules/*.yaml"],
         "scrape_configs": jobs,
     }
-    daemons.write(STATE / "prometheus.yaml", json.dumps(configuration))
+    write(STATE / "prometheus.yaml", json.dumps(configuration))
 
     options = ["--config.file=prometheus.yaml", "--storage.tsdb.path=series", f"--web.listen-address={PROMETHEUS}"]
     daemons.start("prometheus", debian("usr/bin/prometheus"), *options)
@@ -124,7 +125,7 @@ def load_rules(items):
     for item in items:
         for rule in (rule for group in item["spec"]["groups"] for rule in group["rules"] if "for" in rule):
             rule["for"] = "6s"
-        daemons.write(STATE / "rules" / f"{item['metadata']['name']}.yaml", yaml.safe_dump(item["spec"]))
+        write(STATE / "rules" / f"{item['metadata']['name']}.yaml", yaml.safe_dump(item["spec"]))
 
     daemons.processes["prometheus"].send_signal(signal.SIGHUP)
     has_rules = eventually(lambda: query('ALERTS{alertname="Watchdog"}'))

@@ -18,6 +18,7 @@ from servers import Exporter, Receiver
 
 from kit import api, control_plane
 from kit.bundle import build, edit
+from kit.files import write
 from kit.runner import aic, sh
 from workloads import alerts
 
@@ -118,7 +119,7 @@ def installed():
 
     installation.install()
     command = re.search(r"`(kubectl .*create secret .*)FILE`", Path("build/install/README.md").read_text())[1]
-    daemons.write(STATE / "url", f"{receiver.url}\n")
+    write(STATE / "url", f"{receiver.url}\n")
     installation.run(f"{command}{STATE}/url && sh install/ready.sh")
     installation.install_again()
 
@@ -249,8 +250,8 @@ def static_targets():
     targets = {job["job_name"]: job["static_configs"][0]["targets"] for job in jobs}
     assert targets == {job: [f"10.10.0.{host}:{port}" for host in (2, 3, 4)] for job, port in ports.items()}, targets
 
-    daemons.write("/run/secrets/kubernetes.io/serviceaccount/token", "unused")
-    daemons.write(STATE / "jobs.yaml", json.dumps({"scrape_configs": jobs}))
+    write("/run/secrets/kubernetes.io/serviceaccount/token", "unused")
+    write(STATE / "jobs.yaml", json.dumps({"scrape_configs": jobs}))
     monitoring.promtool("check", "config", STATE / "jobs.yaml")
 
     # The chart keeps its rules for these jobs.

@@ -11,6 +11,7 @@ import yaml
 from states import configure, stops
 
 from kit.bundle import load
+from kit.files import put
 from kit.runner import aic, sh
 from stock.user import edit, play
 
@@ -130,7 +131,7 @@ def nmstate() -> None:
     host = start()
     host.enter_rail_macs()
     edit("scheduler = kube,", "scheduler = kube, os = rhel_9,")
-    lab.put(host.disk / "var/aic-network", Path("build/hosts/aic-network.sh").read_text(), 0o755)
+    put(host.disk / "var/aic-network", Path("build/hosts/aic-network.sh").read_text(), 0o755)
     host.run("rm /usr/sbin/netplan; for name in nmstatectl systemctl; do ln -s /bin/true /usr/local/bin/$name; done")
     add_interfaces(host)
 
@@ -142,7 +143,7 @@ def nmstate() -> None:
 
     # The playbook sorts the keys.
     for text in (planned, yaml.safe_dump(load(planned)[0])):
-        lab.put(host.disk / "var/network.yaml", text)
+        put(host.disk / "var/network.yaml", text)
         host.run("install -D /var/network.yaml /etc/aic/network.yaml; /var/aic-network install")
         assert load(host.run("cat /etc/nmstate/10-aic.yml"))[0]["interfaces"] == expected
         assert "rail" not in host.run("ls /etc/systemd/network")

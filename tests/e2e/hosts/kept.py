@@ -4,7 +4,6 @@ import json
 import os
 from pathlib import Path
 
-import lab
 from clusters import one_host
 from owners import (
     GATEWAY,
@@ -23,6 +22,7 @@ from owners import (
 from states import configure
 
 from kit.bundle import install_plan, upgrade
+from kit.files import put
 from kit.runner import aic
 from stock import user
 from stock.user import edit, play
@@ -83,7 +83,7 @@ def firewalld_and_cilium():
 
 def allow_traffic(host):
     """The owner adds the rules that the playbook would add."""
-    lab.put(host.disk / "var/aic-host", Path("build/hosts/aic-host.sh").read_text(), 0o755)
+    put(host.disk / "var/aic-host", Path("build/hosts/aic-host.sh").read_text(), 0o755)
     host.run(f"/var/aic-host firewall {' '.join(install_plan()['kept']['gpus']['traffic'])}; rm -r /var/lib/aic")
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 import operators
 
 from kit.bundle import install_plan, load
+from kit.files import put
 from kit.namespaces import wait
 from kit.runner import sh
 from stock import WORK, applications, mirror, user
@@ -47,12 +48,6 @@ def cgroups():
         yield
     finally:
         subprocess.run(["find", *groups, "-depth", "-type", "d", "-delete"], check=False)
-
-
-def put(path, text, mode=0o644):
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(text)
-    path.chmod(mode)
 
 
 def link(path, target):

@@ -10,6 +10,7 @@ import lab
 import yaml
 from states import configure
 
+from kit.files import put
 from kit.namespaces import wait
 from kit.runner import aic
 from stock import mirror, user
@@ -342,7 +343,7 @@ def profiles():
     (host,) = start({"node": ["enp1s0"]})
     host.install_package("network-manager")
     # NetworkManager takes a veth for an Ethernet port only if it is told to manage it.
-    lab.put(host.disk / "upper/etc/NetworkManager/conf.d/lab.conf", "[device]\nmanaged=true\n")
+    put(host.disk / "upper/etc/NetworkManager/conf.d/lab.conf", "[device]\nmanaged=true\n")
     address = f"ipv4.addresses {host.address}/24 ipv4.gateway {GATEWAY} ipv4.dns {mirror.ADDRESS}"
     host.run(f"""
         systemctl start NetworkManager
@@ -377,7 +378,7 @@ ExecStartPost=sh -c 'date +%%s.%%N >>/var/times'\nExecStop=sh -c 'date +%%s.%%N 
 
 
 def add_timed_unit(host, **settings):
-    lab.put(host.disk / "var/timed.service", TIMED_UNIT.format(**settings))
+    put(host.disk / "var/timed.service", TIMED_UNIT.format(**settings))
     host.run("cp /var/timed.service /etc/systemd/system; systemctl enable --now timed")
 
 
@@ -440,8 +441,8 @@ def install_roce_tools(host):
     """Stand-ins for the programs and the sysfs files of DOCA-OFED."""
     paths = re.findall(r"> (/sys/.*)/", Path("build/hosts/gpus/roce.sh").read_text())
     paths.append("/sys/class/net/enp2s0/device/infiniband/$device")
-    lab.put(host.disk / "var/mlnx_qos", f"#!/bin/sh\ndevice=mlx5_0\nmkdir -p {' '.join(paths)}\n", 0o755)
-    lab.put(host.disk / "var/sysfs.conf", "[Service]\nTemporaryFileSystem=/sys/class\n")
+    put(host.disk / "var/mlnx_qos", f"#!/bin/sh\ndevice=mlx5_0\nmkdir -p {' '.join(paths)}\n", 0o755)
+    put(host.disk / "var/sysfs.conf", "[Service]\nTemporaryFileSystem=/sys/class\n")
     host.run("""
         cp /var/mlnx_qos /usr/local/bin
         ln -sf /bin/true /usr/local/bin/cma_roce_tos
@@ -458,7 +459,7 @@ def failed_unit():
     configure(fails=True).says("the host lacks mlnx_qos and cma_roce_tos")
 
     # Preflight finds the programs, but one of them fails.
-    lab.put(host.disk / "var/failing", "#!/bin/sh\necho 'no such device' >&2\nexit 1\n", 0o755)
+    put(host.disk / "var/failing", "#!/bin/sh\necho 'no such device' >&2\nexit 1\n", 0o755)
     host.run("cp /var/failing /usr/local/bin/mlnx_qos && ln -s /bin/true /usr/local/bin/cma_roce_tos")
     configure(fails=True).says("aic-boot@roce.service is failed", "no such device")
     configure(fails=True).says("aic-boot@roce.service")

@@ -8,6 +8,7 @@ import lab
 from clusters import one_host, three
 
 from kit.bundle import load
+from kit.files import put
 from kit.namespaces import wait
 from kit.runner import aic, sh
 from stock import mirror, user
@@ -242,7 +243,7 @@ def desktop():
     host = one_host()
     host.install_package("multipath-tools network-manager")
     host.run("systemctl start multipathd NetworkManager")
-    lab.put(host.disk / "hardware/block/dm-0/dm/uuid", "mpath-3600\n")
+    put(host.disk / "hardware/block/dm-0/dm/uuid", "mpath-3600\n")
     stops("multipathd manages disks")
     shutil.rmtree(host.disk / "hardware/block/dm-0")
     host.run(f"cd /etc/netplan && umask 077 && echo '{WIFI}' >50-installer.yaml && echo '{VPN}' >90-vpn.yaml")
@@ -281,8 +282,8 @@ def nmstate():
     edit("scheduler = kube,", "scheduler = kube, os = rhel_9,")
     edit("gpus = 1 }", f'gpus = 1, macs = {{ lan = "{host.macs[0]}" }} }}')
     script, planned = (Path("build/hosts", name).read_text() for name in ("aic-network.sh", "gpus/nmstate.yaml"))
-    lab.put(host.disk / "var/aic-network", script, 0o755)
-    lab.put(host.disk / "var/network.yaml", planned)
+    put(host.disk / "var/aic-network", script, 0o755)
+    put(host.disk / "var/network.yaml", planned)
     host.run(
         "install -D /var/network.yaml /etc/aic/network.yaml && rm /usr/sbin/netplan && ln -s /bin/true /usr/bin/nmstatectl"
     )

@@ -15,6 +15,7 @@ from project import Object
 
 from kit import api
 from kit.control_plane import kubectl
+from kit.files import write_line
 from kit.namespaces import wait
 from kit.runner import sh
 
@@ -39,8 +40,8 @@ LAB_SETTINGS = node.LAB_SETTINGS | {
 
 def prepare(root: Path, installed: Object, drop_in: Path | None, machine: node.Machine) -> None:
     node.prepare(root, {}, machine)
-    node.write(root / "lib/config.yaml", yaml.safe_dump(installed | LAB_SETTINGS))
-    node.write(root / "lib/kubeconfig", Path(os.environ["KUBECONFIG"]).read_text())
+    write_line(root / "lib/config.yaml", yaml.safe_dump(installed | LAB_SETTINGS))
+    write_line(root / "lib/kubeconfig", Path(os.environ["KUBECONFIG"]).read_text())
 
     if drop_in:
         (root / "lib/conf.d").mkdir()

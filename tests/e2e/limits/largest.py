@@ -11,6 +11,7 @@ import project as p
 import workbooks
 from project import MIB
 
+from kit.files import write
 from kit.runner import aic
 
 # The fraction of each limit to use. A small one gives a quick estimate.
@@ -33,7 +34,7 @@ class Case:
     def run(self) -> None:
         with p.project(self.design):
             for name, text in self.beside.items():
-                p.write(name, text)
+                write(name, text)
             self.make(self.file, int(self.limit * SCALE))
             length = Path(self.file).stat().st_size
             result = p.measure(self.command, self.file if self.file == p.STDIN else None, CPU_SECONDS)
@@ -77,7 +78,7 @@ def table(header: str, row: Callable[[int], str]) -> Callable[[str, int], None]:
         if file.endswith(".xlsx"):
             workbooks.write(file, workbooks.rows(lines))
         else:
-            p.write(file, "".join(lines))
+            write(file, "".join(lines))
 
     return make
 
@@ -258,7 +259,7 @@ def cable_list(file: str, rows: int) -> None:
     """Remarks bring the list close to the limit of bytes, too."""
     width = p.TABLE * MIB // p.ROWS
     lines = (f"{cable(n).rstrip()},installed".ljust(width - 1, ".") + "\n" for n in range(rows - 1))
-    p.write(file, CABLES + "".join(lines))
+    write(file, CABLES + "".join(lines))
 
 
 def bundle_cables(file: str, limit: int) -> None:

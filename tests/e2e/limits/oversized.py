@@ -10,6 +10,7 @@ import project as p
 import workbooks
 from project import MIB
 
+from kit.files import write
 from kit.runner import aic
 
 HUGE = 3072 * MIB
@@ -33,7 +34,7 @@ class Case:
     def run(self) -> None:
         with p.project(self.design):
             for name, text in self.beside.items():
-                p.write(name, text)
+                write(name, text)
             (self.make or sparse)(self.file)
             is_piped = self.file == p.STDIN
             result = p.measure(self.command, self.file if is_piped else None, 60)
@@ -75,21 +76,21 @@ def in_revision(limit: int, small: str | None = None) -> Callable[[str], None]:
         p.commit()
         Path(file).unlink()
         if small is not None:
-            p.write(file, small)
+            write(file, small)
 
     return make
 
 
 def many_cells(file: str) -> None:
-    p.write(file, "class,model,base,price_usd\n" + "switch,a,,1\n" * (p.CELLS // 4))
+    write(file, "class,model,base,price_usd\n" + "switch,a,,1\n" * (p.CELLS // 4))
 
 
 def many_rows(file: str) -> None:
-    p.write(file, "Switch,Switch Port,Host,Host Port\n" + "leaf,1,server,rail\n" * (p.ROWS + 1))
+    write(file, "Switch,Switch Port,Host,Host Port\n" + "leaf,1,server,rail\n" * (p.ROWS + 1))
 
 
 def long_row(file: str) -> None:
-    p.write(file, "hostname,ip\na-node-0" + "," * (p.ROW * MIB) + "\n")
+    write(file, "hostname,ip\na-node-0" + "," * (p.ROW * MIB) + "\n")
 
 
 def sheet_with_many_cells(file: str) -> None:

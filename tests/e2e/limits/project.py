@@ -6,8 +6,8 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass
-from pathlib import Path
 
+from kit.files import write
 from kit.runner import sh
 
 MIB = 1 << 20
@@ -83,11 +83,6 @@ class Result:
 
     def __str__(self) -> str:
         return f"exit {self.status}, {self.seconds:.1f} CPU s, {self.peak_mib} MiB"
-
-
-def write(name: str, text: str) -> None:
-    Path(name).parent.mkdir(parents=True, exist_ok=True)
-    Path(name).write_text(text)
 
 
 @contextlib.contextmanager

@@ -16,6 +16,7 @@ import node
 import yaml
 from node import Json, NotChecked
 
+from kit.files import write_line
 from kit.kubernetes import pod_specs
 
 AGREEMENTS = ["admitted", "rightly refused", "rightly warned"]
@@ -51,7 +52,7 @@ class Verdict(NamedTuple):
 
 
 def build(aic: pathlib.Path, folder: pathlib.Path, allowed: list[str]) -> Report:
-    node.write(folder / "aic.toml", f"[lint]\nallow = {json.dumps(allowed)}")
+    write_line(folder / "aic.toml", f"[lint]\nallow = {json.dumps(allowed)}")
     done = subprocess.run(
         [aic, "build", "--format", "json"],
         cwd=folder,
@@ -150,7 +151,7 @@ def compare(report: Report, rejection: str | None, unpinned: bool) -> Verdict:
 def try_design(aic: pathlib.Path, kubelet: pathlib.Path, design: designs.Design) -> Verdict:
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
-        node.write(folder / "cluster.aic", design.text())
+        write_line(folder / "cluster.aic", design.text())
         report = force_build(aic, folder)
         config = yaml.safe_load((folder / "build/hosts/gpus/kubelet.yaml").read_text())
         pods = final_pods(folder / "build", design.form)
@@ -181,7 +182,7 @@ def run(aic: pathlib.Path, kubelet: pathlib.Path, seed: int, count: int, verbose
         totals[outcome] += 1
         if outcome not in AGREEMENTS:
             file = kept / f"{index}/cluster.aic"
-            node.write(file, design.text())
+            write_line(file, design.text())
             print(f"{file}: {outcome}: {reason}", flush=True)
         elif verbose:
             print(f"{index}: {outcome}", flush=True)

@@ -23,6 +23,8 @@ from typing import Any, NamedTuple
 import grpc  # type: ignore[import-untyped]
 import yaml
 
+from kit.files import write_line
+
 Json = dict[str, Any]
 Devices = dict[str, list[int | None]]  # for each resource, the NUMA node of each device
 TIMEOUT = 60  # seconds for each step
@@ -30,11 +32,6 @@ TIMEOUT = 60  # seconds for each step
 
 class NotChecked(Exception):
     """The trial gave no answer."""
-
-
-def write(path: pathlib.Path, text: object) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(f"{text}\n")
 
 
 # --- Invented hardware -----------------------------------------------------------------------------
@@ -59,9 +56,9 @@ def write_cpus(root: pathlib.Path, machine: Machine) -> None:
     for cpu in range(machine.cpus):
         socket, core = divmod(cpu % machine.cores, machine.cores // machine.sockets)
         node = root / f"node/node{cpu % machine.cores // (machine.cores // machine.numa_nodes)}"
-        write(root / f"cpu/cpu{cpu}/topology/core_id", core)
-        write(root / f"cpu/cpu{cpu}/topology/physical_package_id", socket)
-        write(root / f"cpu/cpu{cpu}/online", 1)
+        write_line(root / f"cpu/cpu{cpu}/topology/core_id", core)
+        write_line(root / f"cpu/cpu{cpu}/topology/physical_package_id", socket)
+        write_line(root / f"cpu/cpu{cpu}/online", 1)
         node.mkdir(parents=True, exist_ok=True)
         (node / f"cpu{cpu}").symlink_to(f"../../cpu/cpu{cpu}")
         entries.append(
@@ -69,24 +66,24 @@ def write_cpus(root: pathlib.Path, machine: Machine) -> None:
             f"physical id\t: {socket}\ncore id\t\t: {core}\n"
         )
     for name in ("online", "possible", "present"):
-        write(root / "cpu" / name, f"0-{machine.cpus - 1}")
-    write(root / "cpuinfo", "\n".join(entries))
+        write_line(root / "cpu" / name, f"0-{machine.cpus - 1}")
+    write_line(root / "cpuinfo", "\n".join(entries))
 
 
 def write_memory(root: pathlib.Path, machine: Machine) -> None:
     nodes = range(machine.numa_nodes)
     per_node = int(machine.memory * 2**20 * 0.984) // len(nodes)  # KiB; firmware and the kernel keep the rest
     for node in nodes:
-        write(root / f"node/node{node}/meminfo", f"Node {node} MemTotal:       {per_node} kB")
-        write(root / f"node/node{node}/distance", " ".join("10" if other == node else "21" for other in nodes))
+        write_line(root / f"node/node{node}/meminfo", f"Node {node} MemTotal:       {per_node} kB")
+        write_line(root / f"node/node{node}/distance", " ".join("10" if other == node else "21" for other in nodes))
     for size, count in [(2048, 0), (1048576, machine.hugepages)]:
         counter = f"hugepages-{size}kB/nr_hugepages"
-        write(root / "huge" / counter, count)
+        write_line(root / "huge" / counter, count)
         for node in nodes:
-            write(root / f"node/node{node}/hugepages" / counter, count // len(nodes) + (node < count % len(nodes)))
+            write_line(root / f"node/node{node}/hugepages" / counter, count // len(nodes) + (node < count % len(nodes)))
     total = per_node * len(nodes)
     sizes = {"MemTotal": total, "MemFree": total, "MemAvailable": total, "SwapTotal": 0, "SwapFree": 0}
-    write(root / "meminfo", "\n".join(f"{name}:       {size} kB" for name, size in sizes.items()))
+    write_line(root / "meminfo", "\n".join(f"{name}:       {size} kB" for name, size in sizes.items()))
 
 
 # --- Mocks, which speak the protocols of k8s.io/cri-api and k8s.io/kubelet -------------------------
@@ -305,7 +302,7 @@ class Kubelet:
     def submit(self, name: str, spec: Json) -> str | None:
         """Return the reason if the kubelet rejects the pod."""
         draft = self.root / "lib/draft"
-        write(draft, json.dumps(static_pod(name, spec)))
+        write_line(draft, json.dumps(static_pod(name, spec)))
         draft.rename(self.root / f"lib/pods/{name}.json")
         line = self.wait_for(
             f'("Pod admission denied"|No sandbox for pod can be found).*"default/{name}-n"'
@@ -332,7 +329,7 @@ def prepare(root: pathlib.Path, config: Json, machine: Machine) -> None:
     write_memory(root, machine)
     for name in ("lib/kubelet/device-plugins", "lib/pods", "run", "log"):
         (root / name).mkdir(parents=True)
-    write(root / "lib/config.yaml", yaml.safe_dump(lab_config(config)))
+    write_line(root / "lib/config.yaml", yaml.safe_dump(lab_config(config)))
     subprocess.run(["chown", "-R", "65534:65534", root], check=True)
 
 

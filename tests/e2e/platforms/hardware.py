@@ -3,6 +3,7 @@
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from kit.files import write_line
 from kit.kubernetes import quantity
 
 GB = 10**9
@@ -48,45 +49,40 @@ def machine_of(host):
     return next(listed, Machine(2, int(host["capacity"]["cpu"]) // 2))
 
 
-def write(path, text):
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(f"{text}\n")
-
-
 def write_cpus(root, machine):
     system, threads = root / "sys/devices/system", 2 * machine.cores
-    write(system / "cpu/online", f"0-{threads - 1}")
+    write_line(system / "cpu/online", f"0-{threads - 1}")
 
     descriptions = []
     for thread in range(threads):
         socket, core = divmod(thread % machine.cores, machine.cores // machine.sockets)
         descriptions.append(f"processor\t: {thread}\ncpu MHz\t: 2000.0\nphysical id\t: {socket}\ncore id\t: {core}\n")
         for directory in (system / f"cpu/cpu{thread}", system / f"node/node{socket}/cpu{thread}"):
-            write(directory / "topology/core_id", core)
-            write(directory / "topology/physical_package_id", socket)
+            write_line(directory / "topology/core_id", core)
+            write_line(directory / "topology/physical_package_id", socket)
             (directory / "cache").mkdir(exist_ok=True)
 
-    write(root / "proc/cpuinfo", "\n".join(descriptions))
+    write_line(root / "proc/cpuinfo", "\n".join(descriptions))
 
 
 def write_memory(root, machine, capacity):
     total = quantity(capacity["memory"]) // 1024
     _, other_lines = Path("/proc/meminfo").read_text().strip().split("\n", 1)
-    write(root / "proc/meminfo", f"MemTotal: {total} kB\n{other_lines}")
+    write_line(root / "proc/meminfo", f"MemTotal: {total} kB\n{other_lines}")
 
     nodes = [root / f"sys/devices/system/node/node{index}" for index in range(machine.sockets)]
     for index, node in enumerate(nodes):
-        write(node / "meminfo", f"Node {index} MemTotal: {total // len(nodes)} kB")
-        write(node / "distance", " ".join("10" if other == node else "21" for other in nodes))
+        write_line(node / "meminfo", f"Node {index} MemTotal: {total // len(nodes)} kB")
+        write_line(node / "distance", " ".join("10" if other == node else "21" for other in nodes))
 
     for resource, size in HUGE_PAGES_KIB.items():
         pages, file = (
             quantity(capacity.get(resource, "0")) // 1024 // size,
             f"hugepages/hugepages-{size}kB/nr_hugepages",
         )
-        write(root / "sys/kernel/mm" / file, pages)
+        write_line(root / "sys/kernel/mm" / file, pages)
         for node in nodes:
-            write(node / file, pages // len(nodes))
+            write_line(node / file, pages // len(nodes))
 
 
 def write_kernel_files(root, host):
@@ -103,6 +99,6 @@ def write_kernel_files(root, host):
         "proc/sys/kernel/panic_on_oops": 1,
     }
     for path, value in fixed.items():
-        write(root / path, value)
+        write_line(root / path, value)
 
     return ["sys/devices/system", "sys/kernel/mm", "proc/cpuinfo", "proc/meminfo", *fixed]

@@ -11,6 +11,7 @@ import hardware
 import runtime
 
 from kit.control_plane import kubectl
+from kit.files import write_line
 from kit.namespaces import wait
 from kit.runner import sh
 
@@ -61,7 +62,7 @@ def write_settings(name, settings):
 
     files = {"kubeconfig": access, "config": HEADER | settings.defaults, "config.d/aic.conf": HEADER | settings.config}
     for path, value in files.items():
-        hardware.write(root_of(name) / path, json.dumps(value))
+        write_line(root_of(name) / path, json.dumps(value))
 
 
 def start(host, settings):

@@ -2,12 +2,12 @@
 
 from pathlib import Path
 
-import hardware
 import kubelet
 import nodes
 import yaml
 
 from kit.bundle import build, install_plan
+from kit.files import write_line
 
 INPUTS = [
     "control-plane/config.yaml",
@@ -31,7 +31,7 @@ def install_files(host):
     root = kubelet.root_of(host["name"])
     for file in install_plan()["files"]:
         if "/rancher/" in file["path"] and role(host) in file["roles"] and file.get("pool") in (None, host["pool"]):
-            hardware.write(root / file["path"].lstrip("/"), Path("build", file["source"]).read_text())
+            write_line(root / file["path"].lstrip("/"), Path("build", file["source"]).read_text())
 
     config = {}
     for path in [*root.glob("etc/rancher/*/config.yaml"), *sorted(root.glob("etc/rancher/*/config.yaml.d/*"))]:

@@ -7,8 +7,9 @@ import host
 import playbook
 import yaml
 from playbook import CREDENTIALS, SECRET
-from server import ADDRESS, PROGRAMS, USER, Registry, add_image, new_ca, write
+from server import ADDRESS, PROGRAMS, USER, Registry, add_image, new_ca
 
+from kit.files import put
 from kit.runner import main, sh
 
 PASSWORD = f"""a"b'c:d\\e\\1 #{{{{ x }}}}$ü{SECRET}\\"""
@@ -40,7 +41,7 @@ def apply(settings: str) -> None:
 
 def start() -> Registry:
     host.start()
-    write("ca.pem", new_ca())
+    put("ca.pem", new_ca())
     playbook.set_password(PASSWORD)
 
     registry = Registry()
@@ -62,7 +63,7 @@ def private() -> None:
     check_pulls()
 
     # During a rotation, the file has both CAs.
-    write("ca.pem", Path("ca.pem").read_text() + new_ca())
+    put("ca.pem", Path("ca.pem").read_text() + new_ca())
     registry.restart(f"new{PASSWORD}")
     check_refused(UNTRUSTED)
     apply(PRIVATE)
@@ -84,7 +85,7 @@ def http() -> None:
     check_pulls()
 
     # A login without TLS is an error. It must still work in a project that lowers the error.
-    write("aic.toml", '[lint]\nwarn = ["AIC1422"]\n')
+    put("aic.toml", '[lint]\nwarn = ["AIC1422"]\n')
     registry.restart(PASSWORD, tls=False)
     apply(f"images {{ {mirror}, {LOGINS} }}")
     check_pulls()
@@ -95,14 +96,14 @@ def preinstalled() -> None:
     start()
     Path("/usr/local/bin/containerd").symlink_to(PROGRAMS / "containerd")
     config = sh("containerd", "config", "default").replace("SystemdCgroup = false", "SystemdCgroup = true")
-    write("/etc/containerd/config.toml", config)
+    put("/etc/containerd/config.toml", config)
 
     playbook.build(PRIVATE)
     assert "containerd ignores the logins" in playbook.run(fails=True)
 
     config = config.replace("imports = []", "imports = ['/etc/containerd/conf.d/*.toml']")
     config = re.sub(r"\bconfig_path = .*", "config_path = '/etc/containerd/certs.d'", config)
-    write("/etc/containerd/config.toml", config)
+    put("/etc/containerd/config.toml", config)
     playbook.run()
     check_pulls()
 

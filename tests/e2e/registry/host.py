@@ -5,8 +5,9 @@ import tarfile
 from pathlib import Path
 
 import grpc
-from server import NAME, PROGRAMS, write
+from server import NAME, PROGRAMS
 
+from kit.files import put
 from kit.runner import sh
 
 CHANGES = Path("/var/tmp/changes")
@@ -26,12 +27,12 @@ def start() -> None:
         sh("mount", "--mkdir", "-t", "tmpfs", "lab", directory)
 
     # Nothing listens on port 443, so a pull that bypasses the mirror fails.
-    write("/etc/hosts", f"127.0.0.1 localhost {os.uname().nodename} {NAME} registry.k8s.io registry-1.docker.io\n")
-    write("/etc/ca-certificates.conf", "mozilla/ISRG_Root_X1.crt\n")
-    write("/usr/local/sbin/systemctl", Path(__file__).with_name("systemctl.sh").read_text(), 0o755)
-    write("/usr/local/sbin/kubeadm", KUBEADM, 0o755)
+    put("/etc/hosts", f"127.0.0.1 localhost {os.uname().nodename} {NAME} registry.k8s.io registry-1.docker.io\n")
+    put("/etc/ca-certificates.conf", "mozilla/ISRG_Root_X1.crt\n")
+    put("/usr/local/sbin/systemctl", Path(__file__).with_name("systemctl.sh").read_text(), 0o755)
+    put("/usr/local/sbin/kubeadm", KUBEADM, 0o755)
     for name in ("kubelet", "runc"):
-        write(f"/usr/local/sbin/{name}", "#!/bin/sh\nexit 1\n", 0o755)
+        put(f"/usr/local/sbin/{name}", "#!/bin/sh\nexit 1\n", 0o755)
 
 
 def offer_containerd(version: str) -> None:
@@ -44,7 +45,7 @@ def offer_containerd(version: str) -> None:
     link.type, link.linkname = tarfile.SYMTYPE, str(PROGRAMS / "containerd")
     with tarfile.open(archive, "w:gz") as tar:
         tar.addfile(link)
-    write(f"{archive}.sha256sum", sh("sha256sum", archive))
+    put(f"{archive}.sha256sum", sh("sha256sum", archive))
 
 
 def pull(image: str) -> str:

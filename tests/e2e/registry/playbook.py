@@ -10,9 +10,10 @@ from pathlib import Path
 
 import host
 import yaml
-from server import ADDRESS, USER, write
+from server import ADDRESS, USER
 
 from kit.bundle import install_plan
+from kit.files import put
 from kit.runner import aic
 
 CREDENTIALS = Path("/var/tmp/.aic/lab.registries")
@@ -38,17 +39,17 @@ VARIABLES = {
 
 
 def set_password(password: str) -> None:
-    write(CREDENTIALS, f"# The mirror\n\n{ADDRESS} {USER}:{password}\n", 0o600)
+    put(CREDENTIALS, f"# The mirror\n\n{ADDRESS} {USER}:{password}\n", 0o600)
 
 
 def build(settings: str) -> None:
-    write("cluster.aic", f'use std\ncluster lab {{ kubernetes = "1.36", {settings} }}\n{HOSTS}')
+    put("cluster.aic", f'use std\ncluster lab {{ kubernetes = "1.36", {settings} }}\n{HOSTS}')
     shutil.rmtree("build", ignore_errors=True)
     aic("build")
 
     plan = install_plan()
     plan["steps"] = [step for step in plan["steps"] if step["name"] in STEPS]
-    write("build/hosts/install-plan.json", json.dumps(plan))
+    put("build/hosts/install-plan.json", json.dumps(plan))
     for version in re.findall(r"aic-kubeadm services (\S+)", json.dumps(plan)):
         host.offer_containerd(version)
 
@@ -56,7 +57,7 @@ def build(settings: str) -> None:
     [check] = [task for task in preflight if "aic_logins" in str(task)]
     tasks = [check, {"import_tasks": "tasks/configure.yml"}]
     play = {"hosts": "nodes", "gather_facts": False, "environment": "{{ aic_variables }}", "tasks": tasks}
-    write("build/ansible/lab.yml", yaml.safe_dump([play]))
+    put("build/ansible/lab.yml", yaml.safe_dump([play]))
 
 
 def spellings() -> list[str]:

@@ -7,6 +7,7 @@ import subprocess
 import uuid
 from pathlib import Path
 
+from kit.files import put
 from kit.namespaces import wait
 from kit.runner import sh
 from stock import images
@@ -17,12 +18,6 @@ DIRECTORY = Path("/var/tmp/registry")
 NAME, PORT = "registry.test", 5000
 ADDRESS = f"{NAME}:{PORT}"
 USER = "robot$lab+pull"
-
-
-def write(path: str | Path, text: str, mode: int = 0o644) -> None:
-    Path(path).parent.mkdir(parents=True, exist_ok=True)
-    Path(path).write_text(text)
-    Path(path).chmod(mode)
 
 
 def new_ca() -> str:
@@ -42,12 +37,12 @@ def add_image(repository: str) -> str:
     manifest = images.image({}, [images.blob(images.archive({"tag": tag.encode()}), "layer.v1.tar")])
 
     links = root / "repositories" / repository
-    write(links / f"_manifests/tags/{tag}/current/link", manifest["digest"])
+    put(links / f"_manifests/tags/{tag}/current/link", manifest["digest"])
     for digest, data in images.BLOBS.items():
         name = digest.removeprefix("sha256:")
         kind = "_manifests/revisions" if digest == manifest["digest"] else "_layers"
-        write(root / f"blobs/sha256/{name[:2]}/{name}/data", data.decode())
-        write(links / f"{kind}/sha256/{name}/link", digest)
+        put(root / f"blobs/sha256/{name[:2]}/{name}/data", data.decode())
+        put(links / f"{kind}/sha256/{name}/link", digest)
     return tag
 
 
@@ -72,9 +67,9 @@ class Registry:
         if tls:
             config["http"]["tls"] = {"certificate": "tls.pem", "key": "tls.key"}
         if password:
-            write(DIRECTORY / "users", sh("htpasswd", "-niB", USER, stdin=password))
+            put(DIRECTORY / "users", sh("htpasswd", "-niB", USER, stdin=password))
             config["auth"] = {"htpasswd": {"realm": "lab", "path": "users"}}
-        write(DIRECTORY / "config.yml", json.dumps(config))
+        put(DIRECTORY / "config.yml", json.dumps(config))
 
         with (DIRECTORY / "log").open("w") as log:
             command = [str(PROGRAMS / "docker-registry"), "serve", "config.yml"]

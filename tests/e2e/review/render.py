@@ -1,10 +1,10 @@
 """Tests `aic check --render` with the real `helm` and `kustomize`."""
 
 import json
-from pathlib import Path
 
 import yaml
 
+from kit.files import write
 from kit.runner import aic
 
 CHART = "apiVersion: v2\nname: web\nversion: 1.0.0\n"
@@ -36,11 +36,6 @@ spec:
   clusterQueue: research
   futureSetting: enabled
 """
-
-
-def write(file: str, text: str) -> None:
-    Path(file).parent.mkdir(parents=True, exist_ok=True)
-    Path(file).write_text(text)
 
 
 def write_chart(port: str, values: str = "") -> None:

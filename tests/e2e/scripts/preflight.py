@@ -10,6 +10,7 @@ from pathlib import Path
 from types import ModuleType, SimpleNamespace
 
 from kit.bundle import edit, install_plan
+from kit.files import write
 from kit.runner import aic, sh
 
 GB, MIB = 10**9, 2**20
@@ -44,11 +45,6 @@ def load_checks():
     checks.SYS = Path("sys")
     checks.output = lambda outputs, *command: outputs.get(" ".join(command), "")
     return checks
-
-
-def put(path, text):
-    Path(path).parent.mkdir(parents=True, exist_ok=True)
-    Path(path).write_text(text)
 
 
 def size_of(volume):
@@ -120,7 +116,7 @@ def shared_group():
 
 def fabric_manager():
     check = load_checks().check_gpu_driver
-    put("sys/module/nvidia/version", "580.1")
+    write("sys/module/nvidia/version", "580.1")
     driver = DRIVER | {"from_host": True}
     assert not kinds(check({}, driver, joined=False))
 
@@ -133,13 +129,13 @@ def fabric_manager():
 def driver_options():
     """Source of the format: NVIDIA/open-gpu-kernel-modules, nv_procfs_read_params."""
     check = load_checks().check_gpu_driver
-    put("sys/module/nvidia/version", "580.1")
+    write("sys/module/nvidia/version", "580.1")
     options = ["NVreg_GrdmaPciTopoCheckOverride=1", "NVreg_CoherentGPUMemoryMode=driver"]
     driver = DRIVER | {"from_host": True, "options": options}
     sh("mount", "-t", "tmpfs", "driver", "/proc/driver")
 
     for override, mode, missing in [(1, "driver", []), (1, "", options[1:]), (0, "numa", options)]:
-        put("/proc/driver/nvidia/params", f'GrdmaPciTopoCheckOverride: {override}\nCoherentGPUMemoryMode: "{mode}"\n')
+        write("/proc/driver/nvidia/params", f'GrdmaPciTopoCheckOverride: {override}\nCoherentGPUMemoryMode: "{mode}"\n')
         problems = list(check({}, driver, joined=False))
         assert kinds(problems) == [("driver", "warning")] * len(missing), problems
         assert all(option in message for option, (_, _, message) in zip(missing, problems, strict=True)), problems
@@ -152,11 +148,11 @@ def monitor():
     os.environ["PATH"] = ""
 
     for card, vendor, status in [("card0", "0x1a03", "connected"), ("card1", "0x10de", "disconnected")]:
-        put(f"sys/class/drm/{card}/device/vendor", vendor)
-        put(f"sys/class/drm/{card}/{card}-DP-1/status", status)
+        write(f"sys/class/drm/{card}/device/vendor", vendor)
+        write(f"sys/class/drm/{card}/{card}-DP-1/status", status)
     assert not kinds(checks.check_gpu_driver({}, driver, joined=False))
 
-    put("sys/class/drm/card1/card1-DP-2/status", "connected")
+    write("sys/class/drm/card1/card1-DP-2/status", "connected")
     assert kinds(checks.check_gpu_driver({}, driver, joined=False)) == [("driver", "warning")]
     assert not kinds(checks.check_gpu_driver({}, driver, joined=True))
 
@@ -199,10 +195,10 @@ def smt():
     module, hardware = load_module(SRIOV)
 
     def check(hardware, cores, threads_per_core=1):
-        put("sys/devices/system/cpu/online", f"0-{cores * threads_per_core - 1}")
+        write("sys/devices/system/cpu/online", f"0-{cores * threads_per_core - 1}")
         for cpu in range(cores * threads_per_core):
             siblings = ",".join(str(cpu % cores + thread * cores) for thread in range(threads_per_core))
-            put(f"sys/devices/system/cpu/cpu{cpu}/topology/thread_siblings_list", siblings)
+            write(f"sys/devices/system/cpu/cpu{cpu}/topology/thread_siblings_list", siblings)
         return kinds(module.check_cpus(hardware))
 
     assert check(hardware, 48, threads_per_core=2) == []
@@ -250,7 +246,7 @@ def amdgpu():
     assert check(without_rdma) == [("driver", "error")]
 
     # The kernel is too old for the GPU.
-    put("sys/module/amdgpu/drivers/pci:amdgpu/bind", "")
+    write("sys/module/amdgpu/drivers/pci:amdgpu/bind", "")
     Path("sys/class/kfd").mkdir(parents=True)
     assert check(without_rdma) == [("driver", "error")]
     assert check(without_rdma, joined=True) == [("driver", "warning")]
@@ -259,7 +255,7 @@ def amdgpu():
     assert check(without_rdma) == []
     assert check(with_rdma) == [("driver", "warning")]
 
-    put("sys/module/amdgpu/version", "6.14.14")
+    write("sys/module/amdgpu/version", "6.14.14")
     assert check(with_rdma) == []
 
     Path("sys/class/kfd").rmdir()
@@ -281,8 +277,8 @@ def firmware():
     assert kinds(check(hardware, [])) == [("firmware", "warning")]
 
     device = Path("sys/bus/pci/devices/0000:18:00.0").resolve()
-    put(device / "vendor", "0x15b3")
-    put("sys/class/net/ibp24s0/mtu", "4092")
+    write(device / "vendor", "0x15b3")
+    write("sys/class/net/ibp24s0/mtu", "4092")
     Path("sys/class/net/ibp24s0/device").symlink_to(device)
     assert kinds(check(hardware, [link])) == [("firmware", "error")]
 
@@ -293,12 +289,12 @@ def firmware():
         ((_, is_error, message),) = check(renamed, [link], mac)
         assert is_error and "allows 0 virtual functions, but the pool needs 8" in message, message
 
-    put(device / "sriov_totalvfs", "4")
+    write(device / "sriov_totalvfs", "4")
     ((_, is_error, message),) = check(hardware, [link])
     assert is_error and "`mstconfig -d 0000:18:00.0 -y set SRIOV_EN=True NUM_OF_VFS=8`" in message, message
     assert not check(rebuild("vfs = 8", "vfs = 8, write_firmware = true"), [link], "")
 
-    put(device / "sriov_totalvfs", "16")
+    write(device / "sriov_totalvfs", "16")
     assert not check(hardware, [link])
     assert not check(renamed, [link], "")
 

@@ -17,6 +17,7 @@ import pods
 from kit import api, control_plane, nodes
 from kit.bundle import DESIGN, planned_nodes
 from kit.control_plane import create, kubectl
+from kit.files import write
 from kit.pods import bound_pods, synchronize_workers
 from kit.runner import aic, sh
 
@@ -39,19 +40,14 @@ CNI_ERROR = 'error adding container to network "rail1": infiniBand SRI-OV CNI fa
 LOGS = {}
 
 
-def put(path, text=""):
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(text)
-
-
 def mounts(name, states):
     """A pod's /sys/class, /dev and /tmp. The pod also sees an active device that it cannot open."""
     root = Path("pods", name).resolve()
     for index, state in enumerate([*states, ACTIVE]):
-        put(root / f"class/infiniband_verbs/uverbs{index}/ibdev", f"ibp{index}s0\n")
-        put(root / f"class/infiniband/ibp{index}s0/ports/1/state", f"{state}\n")
+        write(root / f"class/infiniband_verbs/uverbs{index}/ibdev", f"ibp{index}s0\n")
+        write(root / f"class/infiniband/ibp{index}s0/ports/1/state", f"{state}\n")
     for index in range(len(states)):
-        put(root / f"dev/infiniband/uverbs{index}")
+        write(root / f"dev/infiniband/uverbs{index}")
 
     for directory in ("dev/shm", "tmp", "work"):
         (root / directory).mkdir()
