@@ -5,6 +5,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import grpc
 
+from kit.protobuf import field
+
 # Field numbers of the device plugin API v1beta1.
 REQUEST_ENDPOINT, REQUEST_RESOURCE = 2, 3
 DEVICE_ID, DEVICE_HEALTH = 1, 2
@@ -37,15 +39,11 @@ def count_devices(socket):
     return str(len(healthy_devices(socket)))
 
 
-def first_field(data):
-    return bytes([1 << 3 | 2, len(data)]) + data
-
-
 def allocate_each(socket):
     """Maps each healthy device to the plugin's encoded answer for a container that requests this device."""
     with connect(socket) as plugin:
         allocate = plugin.unary_unary("/v1beta1.DevicePlugin/Allocate")
-        return {name: allocate(first_field(first_field(name.encode())), timeout=30) for name in healthy_devices(socket)}
+        return {name: allocate(field(1, field(1, name)), timeout=30) for name in healthy_devices(socket)}
 
 
 def resource_name(socket):

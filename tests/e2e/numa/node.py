@@ -24,6 +24,7 @@ import grpc  # type: ignore[import-untyped]
 import yaml
 
 from kit.files import write_line
+from kit.protobuf import field
 
 Json = dict[str, Any]
 Devices = dict[str, list[int | None]]  # for each resource, the NUMA node of each device
@@ -87,16 +88,6 @@ def write_memory(root: pathlib.Path, machine: Machine) -> None:
 
 
 # --- Mocks, which speak the protocols of k8s.io/cri-api and k8s.io/kubelet -------------------------
-def varint(number: int) -> bytes:
-    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
-
-
-def field(number: int, value: int | str | bytes) -> bytes:
-    """Encode one field of a Protocol Buffers message."""
-    if isinstance(value, int):
-        return varint(number << 3) + varint(value)
-    data = value.encode() if isinstance(value, str) else value
-    return varint(number << 3 | 2) + varint(len(data)) + data
 
 
 def runtime_reply(method: str, context: Any) -> bytes:

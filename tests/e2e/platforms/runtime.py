@@ -6,25 +6,18 @@ from concurrent.futures import ThreadPoolExecutor
 
 import grpc
 
+from kit.protobuf import field
+
 SOCKET = "/run/runtime.sock"
 
 
-def nested(number, data):
-    """Encodes a Protocol Buffers field of less than 128 bytes."""
-    return bytes([number << 3 | 2, len(data)]) + data
-
-
-def flag(number):
-    return bytes([number << 3, 1])
-
-
 # The field numbers are those of the CRI API v1. All other answers are empty.
-FILE_SYSTEM = flag(1) + nested(2, nested(1, b"/var/lib")) + nested(3, flag(1)) + nested(4, flag(1))
-CONDITIONS = b"".join(nested(1, nested(1, name) + flag(2)) for name in (b"RuntimeReady", b"NetworkReady"))
+FILE_SYSTEM = field(1, 1) + field(2, field(1, b"/var/lib")) + field(3, field(1, 1)) + field(4, field(1, 1))
+CONDITIONS = b"".join(field(1, field(1, name) + field(2, 1)) for name in (b"RuntimeReady", b"NetworkReady"))
 ANSWERS = {
-    "Version": nested(1, b"0.1.0") + nested(2, b"mock") + nested(3, b"1.0.0") + nested(4, b"v1"),
-    "Status": nested(1, CONDITIONS),
-    "ImageFsInfo": nested(1, FILE_SYSTEM) + nested(2, FILE_SYSTEM),
+    "Version": field(1, b"0.1.0") + field(2, b"mock") + field(3, b"1.0.0") + field(4, b"v1"),
+    "Status": field(1, CONDITIONS),
+    "ImageFsInfo": field(1, FILE_SYSTEM) + field(2, FILE_SYSTEM),
 }
 
 

@@ -8,6 +8,7 @@ import grpc
 from server import NAME, PROGRAMS
 
 from kit.files import put
+from kit.protobuf import field
 from kit.runner import sh
 
 CHANGES = Path("/var/tmp/changes")
@@ -50,11 +51,8 @@ def offer_containerd(version: str) -> None:
 
 def pull(image: str) -> str:
     """Sends the kubelet's request for a pod without imagePullSecrets. Returns the error, if any."""
-    request = image.encode()
     # The name is field 1 of ImageSpec, which is field 1 of PullImageRequest.
-    for _ in range(2):
-        assert len(request) < 128
-        request = bytes([1 << 3 | 2, len(request)]) + request
+    request = field(1, field(1, image))
 
     with grpc.insecure_channel("unix:///run/containerd/containerd.sock") as channel:
         try:

@@ -7,6 +7,8 @@ import containers
 import grpc
 import lab
 
+from kit.protobuf import field
+
 DESIGN = """
 storage nas : nfs { server = "10.10.0.5:/export", capacity = 10TB }
 volume data { storage = nas, size = 1TB, access = read_write_many }
@@ -19,13 +21,6 @@ EXPORT = SERVERS / "10.10.0.5/export"
 VOLUMES = EXPORT / "aic-volumes"
 # A VolumeCapability with `mount` and the access mode MULTI_NODE_MULTI_WRITER.
 SHARED_MOUNT = bytes.fromhex("1200 1a020805")
-
-
-def field(number, value):
-    """Encodes a length-delimited Protocol Buffers field."""
-    data = value.encode() if isinstance(value, str) else value
-    assert len(data) < 128
-    return bytes([number << 3 | 2, len(data)]) + data
 
 
 def string_map(number, entries):
