@@ -2,34 +2,21 @@
 
 import subprocess
 import tempfile
-import threading
 import time
 from pathlib import Path
 
 from kit.namespaces import wait
 from kit.runner import sh
+from kit.threads import check_loops
 
 STATE = Path("/var/tmp")
 
 processes = {}
-loops = {}
 
 
 def start(name, *command):
     with log(name).open("w") as output:
         processes[name] = subprocess.Popen(command, cwd=STATE, stdout=output, stderr=output)
-
-
-def repeat(step):
-    """Calls a function again and again in the background."""
-
-    def loop():
-        while True:
-            step()
-            time.sleep(2)
-
-    loops[step.__name__] = threading.Thread(target=loop, daemon=True)
-    loops[step.__name__].start()
 
 
 def log(name):
@@ -42,8 +29,7 @@ def eventually(condition, seconds=120):
     def checked():
         for name, process in processes.items():
             assert process.poll() is None, f"{name} exited: {log(name).read_text()[-2000:]}"
-        for name, loop in loops.items():
-            assert loop.is_alive(), f"the loop {name} failed"
+        check_loops()
 
         time.sleep(1)
         return condition()

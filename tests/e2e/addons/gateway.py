@@ -8,7 +8,6 @@ import ssl
 import threading
 import urllib.request
 
-import daemons
 import github
 from containers import SUPPLIED
 from daemons import STATE
@@ -16,6 +15,7 @@ from servers import Handler, serve
 
 from kit import api
 from kit.files import write
+from kit.threads import repeat
 
 VERSION = "gateway.networking.k8s.io/v1"
 ADDRESS = "10.10.0.200"
@@ -25,7 +25,7 @@ def start():
     publish_crds()
     serve(Plain, ADDRESS, 80)
     threading.Thread(target=Secure((ADDRESS, 443), Page).serve_forever, daemon=True).start()
-    daemons.repeat(accept)
+    repeat(accept, pause=2)
 
 
 def publish_crds():

@@ -1,10 +1,10 @@
 """Stands in for the GPU Operator and its DCGM exporter."""
 
-import daemons
 import kubelet
 from servers import Exporter
 
 from kit import api
+from kit.threads import repeat
 
 NAME, NAMESPACE = "dcgm-exporter", "gpu-operator"
 PORT = 9400
@@ -23,7 +23,7 @@ def start(is_monitored):
             api.merge(policy, {"status": {"state": "ready"}})
 
     kubelet.stand_ins[NAME] = run_exporter
-    daemons.repeat(reconcile)
+    repeat(reconcile, pause=2)
 
 
 def deploy_exporter(monitor):

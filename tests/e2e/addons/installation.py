@@ -18,6 +18,7 @@ from daemons import eventually
 from kit import api, charts, control_plane, gpu_records, nodes
 from kit.bundle import objects
 from kit.runner import aic
+from kit.threads import repeat
 
 STACK = "kube-prometheus-stack"
 MONITORS = [api.new("monitoring.coreos.com/v1", kind, "any", "any") for kind in ("PodMonitor", "ServiceMonitor")]
@@ -58,7 +59,7 @@ def start(*real_charts):
 
     containers.AUTHORITIES.mkdir()
     kubelet.stand_ins["jkroepke/kube-webhook-certgen"] = certificates.run_certgen
-    daemons.repeat(kubelet.synchronize)
+    repeat(kubelet.synchronize, pause=2)
     gpu_operator.start(is_monitored=STACK in real_charts)
 
 

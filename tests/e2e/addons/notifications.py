@@ -20,6 +20,7 @@ from kit import api, control_plane
 from kit.bundle import build, edit
 from kit.files import write
 from kit.runner import aic, sh
+from kit.threads import repeat
 from workloads import alerts
 
 SLACK = 'alerts { receiver = slack, secret = "hook" }'
@@ -138,7 +139,7 @@ def installed_with_volume():
     edit("node[2]", "node[1]")
     aic("build")
     installation.start(installation.STACK)
-    daemons.repeat(provision_volumes)
+    repeat(provision_volumes, pause=2)
 
     installation.install()
     assert eventually(lambda: installation.pods("prometheus"))

@@ -13,6 +13,7 @@ from kit.bundle import DESIGN, capacity, edit
 from kit.control_plane import kubectl
 from kit.namespaces import wait
 from kit.runner import aic, sh
+from kit.threads import background
 
 HOSTS = [f"gpu-{index}" for index in range(4)]
 FENCE = "node.kubernetes.io/out-of-service"
@@ -47,7 +48,7 @@ def start(extra=""):
 
     pods = state.start()
     if extra:
-        stand_ins.background(provision_volumes)
+        background(provision_volumes)
     state.install(Path("build").resolve(), capacity(), pods, print)
     return pods
 

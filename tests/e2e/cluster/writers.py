@@ -16,6 +16,7 @@ from kit import api
 from kit.bundle import DESIGN, capacity, diagnostics, edit, load
 from kit.namespaces import wait
 from kit.runner import aic
+from kit.threads import background
 
 BUNDLE = Path("deployed")
 STORAGES = ("nfs", "block")
@@ -78,7 +79,7 @@ class Writers:
         self.bound: dict[str, dict[str, dict]] = {namespace: {} for namespace in NAMESPACES}
         self.overlaps: dict[str, list[str]] = {}
         self.held_back: set[str] = set()
-        stand_ins.background(self.watch)
+        background(self.watch)
 
     def watch(self) -> None:
         for event in api.watch("v1", "Pod"):
@@ -175,7 +176,7 @@ def install(is_guarded: bool) -> tuple[Pods, Writers]:
 
     # The class of an `external` storage is a prerequisite.
     api.apply(api.new("storage.k8s.io/v1", "StorageClass", "block", provisioner="block.example.com"))
-    stand_ins.background(provision_volumes)
+    background(provision_volumes)
     state.install(BUNDLE.resolve(), capacity(), pods, print)
     assert wait(lambda: len(writers.ready()) == len(NAMESPACES)), writers.bound
     return pods, writers

@@ -16,6 +16,7 @@ from stand_ins import Pods
 
 from kit import api
 from kit.bundle import install_plan, planned_nodes
+from kit.threads import background
 
 # A wait is stuck if it is blocked, and no pod has changed for this time. kubectl repeats an eviction every 5 s.
 STUCK_SECONDS = 20
@@ -150,7 +151,7 @@ class Rollout:
             is_refused = any(moment > self.pods.changed_at + STUCK_SECONDS / 2 for moment in refusals)
             return is_refused or bool(WAITS_FOR_PODS.search(command) and self.pending())
 
-        stand_ins.background(read)
+        background(read)
         while process.poll() is None:
             time.sleep(0.1)
             if (self.is_idle(began) and is_blocked()) or time.monotonic() - began > LONGEST_SECONDS:

@@ -1,22 +1,18 @@
 """Stand-ins for the kubelets, the add-ons and the GPU Operator."""
 
 import queue
-import threading
 import time
 from collections import defaultdict
 from collections.abc import Callable
 
 from kit import api, nodes
+from kit.threads import background
 
 START_SECONDS = 1.5
 STOP_SECONDS = 0.3
 ADDONS = "lab-addons"
 POOL = "aic.local.node-restriction.kubernetes.io/pool"
 POLICY = api.new("nvidia.com/v1", "ClusterPolicy", "cluster-policy")
-
-
-def background(function: Callable, *arguments: object) -> None:
-    threading.Thread(target=function, args=arguments, daemon=True).start()
 
 
 def workload_of(pod: dict) -> str:

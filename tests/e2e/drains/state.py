@@ -13,6 +13,7 @@ from kit import api, control_plane
 from kit.bundle import load, objects, planned_nodes
 from kit.namespaces import wait
 from kit.runner import replace_program, sh
+from kit.threads import background
 
 BASE = ["namespaces", "runtime", "gpu", "storage", "scheduling", "policy", "observability"]
 DEFAULT_UPDATE = {"maxSurge": "25%", "maxUnavailable": "25%"}
@@ -27,7 +28,7 @@ def start() -> Pods:
     api.apply(api.new("v1", "Namespace", ADDONS))
     control_plane.define_kinds([POLICY])
     assert wait(lambda: POLICY["apiVersion"] in control_plane.kubectl("api-versions"))
-    stand_ins.background(stand_ins.run_gpu_operator)
+    background(stand_ins.run_gpu_operator)
     return Pods()
 
 

@@ -1,11 +1,12 @@
 """The rollout that removes a training job waits for its checkpoint before the push."""
 
 import cases
-import programs
 import rollout
 import user
 from delivery import Delivery, eventually
 from programs import STATE
+
+from kit.threads import repeat
 
 # mocks/kubectl uses both paths.
 CHECKPOINTS = STATE / "checkpoints"
@@ -26,7 +27,7 @@ def test(controller):
         if is_awaited and delivery.commit == commit and user.running_pods("fit") == job:
             (CHECKPOINTS / "step-1").mkdir(parents=True, exist_ok=True)
 
-    programs.repeat(train)
+    repeat(train)
     delivery.remove("workload fit")
     pushes = rollout.follow(delivery)
     assert CHECKPOINTS.exists(), "the job was removed before its checkpoint"

@@ -13,6 +13,7 @@ from stand_ins import conditions, set_status
 
 from kit import api
 from kit.runner import sh
+from kit.threads import repeat
 
 NAMESPACE = "flux-system"
 SOURCE = "source.toolkit.fluxcd.io/v1"
@@ -30,8 +31,8 @@ def start():
     command = [programs.SUPPLIED / "kustomize-controller", *options]
     programs.start("kustomize-controller", command, KUBECONFIG=kubeconfig, RUNTIME_NAMESPACE=NAMESPACE)
 
-    programs.repeat(reconcile_sources)
-    programs.repeat(reconcile_releases)
+    repeat(reconcile_sources)
+    repeat(reconcile_releases)
 
 
 def bootstrap(path):

@@ -1,11 +1,9 @@
-"""Starts the supplied programs and the lab's background loops, and notices when one of them ends."""
+"""Starts the supplied programs, and notices when one of them or a background loop ends."""
 
 import functools
 import json
 import os
 import subprocess
-import threading
-import time
 from pathlib import Path
 
 import yaml
@@ -14,13 +12,13 @@ from kit import api
 from kit.bundle import objects
 from kit.namespaces import wait
 from kit.runner import sh
+from kit.threads import check_loops
 
 SUPPLIED = Path(os.environ["AIC_GITOPS"])
 MOCKS = Path(__file__).with_name("mocks")
 STATE = Path("/var/tmp")
 
 processes = {}
-loops = {}
 
 
 def start(name, command, **variables):
@@ -29,23 +27,10 @@ def start(name, command, **variables):
         processes[name] = subprocess.Popen(command, cwd=STATE, env=environment, stdout=log, stderr=log)
 
 
-def repeat(step, pause=1):
-    """Calls a function again and again in the background."""
-
-    def loop():
-        while True:
-            step()
-            time.sleep(pause)
-
-    loops[step.__name__] = threading.Thread(target=loop, daemon=True)
-    loops[step.__name__].start()
-
-
 def check():
     for name, process in processes.items():
         assert process.poll() is None, f"{name} exited: {(STATE / f'{name}.log').read_text()[-1500:]}"
-    for name, loop in loops.items():
-        assert loop.is_alive(), f"the loop {name} failed"
+    check_loops()
 
 
 def install_crds(project):

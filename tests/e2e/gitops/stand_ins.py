@@ -11,6 +11,7 @@ import yaml
 from kit import api, control_plane, gpu_records, nodes
 from kit.bundle import load
 from kit.runner import sh
+from kit.threads import repeat
 
 GATEWAY = "gateway.networking.k8s.io/v1"
 GPU_POLICY = ("nvidia.com/v1", "ClusterPolicy")
@@ -26,9 +27,9 @@ def start():
     for host in gpu_records.hosts(Path("build")):
         nodes.join_host(host)
 
-    programs.repeat(run_pods)
-    programs.repeat(run_job_controllers)
-    programs.repeat(run_operators, 2)
+    repeat(run_pods)
+    repeat(run_job_controllers)
+    repeat(run_operators, 2)
 
 
 def run_pods():

@@ -1,15 +1,14 @@
 """A real control plane with simulated nodes and operators. Nothing here creates an object of a chart."""
 
 import json
-import threading
 import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 from kit import api, control_plane, nodes
 from kit.bundle import contents, objects, planned_nodes, read_plan
 from kit.kubernetes import group_of
+from kit.threads import background
 
 Object = dict[str, Any]
 
@@ -112,10 +111,6 @@ def add_prerequisites() -> None:
             api.apply(api.new("storage.k8s.io/v1", kind, name, provisioner="example.com/existing"))
 
 
-def in_background(loop: Callable[..., None], *arguments: object) -> None:
-    threading.Thread(target=loop, args=arguments, daemon=True).start()
-
-
 def start() -> None:
     control_plane.start(" ".join([*control_plane.BETA_POLICIES, WITHOUT_WEBHOOKS]))
     control_plane.use_beta_policies()
@@ -126,5 +121,5 @@ def start() -> None:
     for host in planned_nodes():
         api.call("POST", "/api/v1/nodes", nodes.node_of(host, conditions=[{"type": "Ready", "status": "True"}]))
 
-    in_background(nodes.run_pods_and_jobs)
-    in_background(run_operators, resources)
+    background(nodes.run_pods_and_jobs)
+    background(run_operators, resources)

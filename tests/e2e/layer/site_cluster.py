@@ -19,6 +19,7 @@ from kit import api, charts
 from kit.bundle import objects
 from kit.kubernetes import tolerates
 from kit.namespaces import wait
+from kit.threads import background
 
 # The rack of each node that the page requires.
 GPU_NODES = {f"train-{rack}-node-{index}": f"train-{rack}" for rack in range(2) for index in range(2)}
@@ -178,6 +179,6 @@ def start(gpu_nodes: Collection[str] = GPU_NODES) -> None:
     charts.wrap_helm()
     add_nodes(gpu_nodes)
 
-    simulation.in_background(run_kubelets)
-    simulation.in_background(run_device_plugins, gpu_nodes)
-    simulation.in_background(simulation.run_operators, objects("build/kubernetes"))
+    background(run_kubelets)
+    background(run_device_plugins, gpu_nodes)
+    background(simulation.run_operators, objects("build/kubernetes"))

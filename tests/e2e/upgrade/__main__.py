@@ -14,6 +14,7 @@ from kit import api, bundle
 from kit.control_plane import kubectl
 from kit.namespaces import wait
 from kit.runner import REPOSITORY, aic, main, replace_program, sh
+from kit.threads import background
 
 VERSIONS = ["0.7.0", "0.11.0"]
 PROJECTS = ["training", "chat"]
@@ -45,7 +46,7 @@ def install(version: str, project: str) -> None:
     simulation.STATES[simulation.NIC_POLICY.rpartition("/")[0]] = "ready"
 
     lab.start()
-    simulation.in_background(run_operators)
+    background(run_operators)
     lab.run("build/install/install.sh", "--yes")
 
 
