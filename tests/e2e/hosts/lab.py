@@ -13,6 +13,7 @@ import operators
 
 from kit.bundle import install_plan, load
 from kit.files import put
+from kit.kubernetes import cpu_numbers
 from kit.namespaces import wait
 from kit.runner import sh
 from stock import WORK, applications, mirror, user
@@ -53,11 +54,6 @@ def cgroups():
 def link(path, target):
     path.parent.mkdir(parents=True, exist_ok=True)
     path.symlink_to(target)
-
-
-def cpu_numbers(cpu_list: str) -> list[int]:
-    ranges = [part.split("-") for part in cpu_list.split(",")]
-    return [cpu for ends in ranges for cpu in range(int(ends[0]), int(ends[-1]) + 1)]
 
 
 def node_meminfo(node: int, kib: int) -> str:

@@ -12,15 +12,11 @@ import supply
 
 from kit import api, restarts
 from kit.bundle import contents, load
-from kit.control_plane import items, kubectl
+from kit.control_plane import items, kubectl, warning_events
 from kit.runner import NOT_CHECKED, sh
 
 LOG = Path("/var/tmp/install.log")
 TIMEOUT_SECONDS = 1800
-
-
-def warnings() -> str:
-    return kubectl("get events --all-namespaces --field-selector type=Warning --sort-by .lastTimestamp")[-3000:]
 
 
 def install() -> None:
@@ -30,7 +26,7 @@ def install() -> None:
         output = None if os.environ.get("VERBOSE") else log
         code = subprocess.run(command, stdout=output, stderr=subprocess.STDOUT, check=False).returncode
 
-    assert code == 0, f"install.sh has ended with {code}:\n{LOG.read_text()[-3000:]}\n{warnings()}"
+    assert code == 0, f"install.sh has ended with {code}:\n{LOG.read_text()[-3000:]}\n{warning_events()}"
     print(f"ok   install.sh ends after {time.monotonic() - began:.0f} seconds", flush=True)
 
 

@@ -131,3 +131,8 @@ def provision_volumes():
                 claimRef={key: metadata[key] for key in ("name", "namespace", "uid")},
             )
             create([new("PersistentVolume", metadata["uid"], spec=volume)])
+
+
+def warning_events() -> str:
+    """The latest warnings, for the message of a failed check."""
+    return kubectl("get events --all-namespaces --field-selector type=Warning --sort-by .lastTimestamp")[-3000:]

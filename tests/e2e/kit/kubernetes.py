@@ -74,3 +74,9 @@ def pod_specs(value: Any) -> list[Json]:
         return [value]
     children = value.values() if isinstance(value, dict) else value if isinstance(value, list) else []
     return [spec for child in children for spec in pod_specs(child)]
+
+
+def cpu_numbers(cpu_list: str) -> list[int]:
+    """The CPUs of a list such as `0-3,8`, which can be empty."""
+    ranges = [part.split("-") for part in cpu_list.split(",") if part]
+    return [cpu for ends in ranges for cpu in range(int(ends[0]), int(ends[-1]) + 1)]

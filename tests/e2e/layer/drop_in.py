@@ -12,7 +12,7 @@ from project import Object, conclude, create_template, expect, kernel_hugepages
 
 from kit import control_plane
 from kit.bundle import edit, load, objects
-from kit.kubernetes import pod_specs
+from kit.kubernetes import cpu_numbers, pod_specs
 from kit.runner import aic
 
 DROP_IN = Path("build/hosts/gpus/kubelet.conf")
@@ -52,11 +52,6 @@ def flattened(settings: Object) -> Object:
     return entries | {name: value for name, value in settings.items() if name not in maps}
 
 
-def cpu_set(text: str) -> set[int]:
-    ranges = (part.split("-") for part in text.split(",") if part)
-    return {cpu for ends in ranges for cpu in range(int(ends[0]), int(ends[-1]) + 1)}
-
-
 def check_configuration(before: Object, after: Object, changeable: set[str]) -> None:
     before, after = flattened(before), flattened(after)
     assert "evictionHard/nodefs.available" in before, "the installer's kubelet has no disk threshold"
@@ -73,8 +68,8 @@ def check_job(kubelet: node.Kubelet, pins_memory: bool) -> None:
         rejection = kubelet.submit("hello", pod)
     assert not rejection, f"the kubelet rejects the job's pod: {rejection}"
 
-    pinned = cpu_set(",".join(map(str, worker.assignments(kubelet, "cpu", container))))
-    reserved = cpu_set(load(DROP_IN.read_text())[0]["reservedSystemCPUs"])
+    pinned = set(cpu_numbers(",".join(map(str, worker.assignments(kubelet, "cpu", container)))))
+    reserved = set(cpu_numbers(load(DROP_IN.read_text())[0]["reservedSystemCPUs"]))
     expect(len(pinned), JOB_CPUS, "the job's exclusive CPUs")
     expect(pinned & reserved, set(), "the job's CPUs that are reserved")
 

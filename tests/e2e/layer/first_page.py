@@ -9,7 +9,7 @@ from project import Object, conclude, create_template, expect, page_commands
 from site_cluster import GPU_NODES, SPARE_NODE
 
 from kit import api
-from kit.control_plane import items, kubectl
+from kit.control_plane import items, kubectl, warning_events
 from kit.namespaces import wait
 from kit.runner import aic
 
@@ -20,8 +20,8 @@ TAINT = {"key": "nvidia.com/gpu", "value": "gpus", "effect": "NoSchedule"}
 
 
 def warnings() -> str:
-    events = kubectl("get events --all-namespaces --field-selector type=Warning --sort-by .lastTimestamp")
-    return kubectl("get pods --all-namespaces") + events[-3000:]
+    events = warning_events()
+    return kubectl("get pods --all-namespaces") + events
 
 
 def run_commands() -> None:
