@@ -134,7 +134,7 @@ pub mod lower {
     pub mod network {
         pub use crate::generate::lower::network::ends;
         pub mod nccl {
-            pub use crate::generate::lower::network::nccl::text;
+            pub use crate::plan::topology::nccl::text;
         }
     }
     pub mod object {

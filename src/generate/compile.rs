@@ -3,6 +3,7 @@
 mod maintenance;
 
 use crate::plan::choices::Choice;
+use crate::plan::pods::Cluster;
 use crate::plan::simulate::failures::recovery::Recoveries;
 use crate::plan::simulate::failures::{Dependencies, SinglePoint};
 use std::cell::Cell;
@@ -94,6 +95,12 @@ impl Compilation {
     pub(crate) fn addon_context(&self) -> addons::Context<'_> {
         let Self { design, topology, nodes, manifests, .. } = self;
         addons::Context { design, topology, nodes, manifests }
+    }
+
+    /// What the pods of workloads are built from.
+    pub(crate) fn cluster(&self) -> Cluster<'_> {
+        let Self { design, topology, nodes, manifests, .. } = self;
+        Cluster { design, topology, nodes, manifests }
     }
 
     /// The allowed connections.

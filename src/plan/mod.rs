@@ -12,5 +12,6 @@ pub mod lock;
 pub(crate) mod namespaces;
 pub mod nodes;
 pub(crate) mod objects;
+pub(crate) mod pods;
 pub(crate) mod simulate;
 pub mod topology;

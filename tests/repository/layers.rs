@@ -7,7 +7,7 @@ const PARTS: [(&str, &str); 9] = [
     ("support", "base versions disk transaction"),
     ("language", "syntax format schema design lang elaborate"),
     ("k8s", "openapi manifests"),
-    ("plan", "topology lock inventory nodes simulate objects namespaces addons flows choices"),
+    ("plan", "topology lock inventory nodes simulate objects namespaces addons flows pods choices"),
     ("rules", ""),
     ("generate", "compile view picture lower bundle_rules check project bundle export"),
     ("observe", "evidence verify import pending"),
@@ -29,7 +29,7 @@ const STAGES: [&str; 7] = [
 /// The same for the modules of `generate::lower::kubernetes`. Their driver comes last.
 const KUBERNETES_STAGES: [&str; 6] = [
     "input API_POLICY Input Namespaced explain_first",
-    "dra node_selection pods policy_objects tenants",
+    "node_selection pods policy_objects tenants",
     "dashboards gateways gpu nodes rdma scheduling storage",
     "observability workloads",
     "admission constraints",

@@ -260,7 +260,7 @@ pub(super) fn of_document(object: &serde_json::Value, file: &str) -> Vec<&'stati
 
     let kind = object["kind"].as_str().unwrap_or_default();
     let is_queued =
-        object["metadata"]["labels"].get(crate::generate::lower::kubernetes::QUEUE_LABEL).is_some();
+        object["metadata"]["labels"].get(crate::plan::pods::queues::QUEUE_LABEL).is_some();
     let queued = workloads::QUEUED
         .iter()
         .chain(workloads::QUEUED_PODS)

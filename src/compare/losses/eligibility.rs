@@ -7,13 +7,13 @@ use serde_json::{Value, json};
 use super::world::{Pods, World, entries, text};
 use crate::compare::impact::amount;
 use crate::compare::reading::plan::Host;
-use crate::generate::lower::kubernetes::QUEUE_LABEL;
 use crate::k8s::manifests::pods::Amounts;
 use crate::k8s::manifests::yaml::Node;
 use crate::language::design::Capability;
 use crate::language::design::Controller;
 use crate::plan::nodes::filter::NodeFilter;
 use crate::plan::nodes::{NodeTaint, admission};
+use crate::plan::pods::queues::QUEUE_LABEL;
 use crate::support::base::Span;
 use crate::support::base::k8s_quantity::quantity;
 

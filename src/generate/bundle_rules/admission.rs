@@ -6,13 +6,13 @@ use serde_json::{Map, Value, json};
 
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
-use crate::generate::lower::kubernetes::QUEUE_LABEL;
 use crate::generate::lower::kubernetes::admission::secrets::CANNOT_READ_SECRETS;
 use crate::generate::lower::kubernetes::admission::{IS_USER, NEXT_REASON};
 use crate::k8s::manifests::tree::Tree as _;
 use crate::k8s::manifests::{Object, selectors};
 use crate::k8s::openapi::policies::Evaluation;
 use crate::language::design::Queue;
+use crate::plan::pods::queues::QUEUE_LABEL;
 use crate::support::base::compact::set_of;
 use crate::support::base::{Diagnostic, Severity};
 

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use super::crds::documents;
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
-use crate::generate::lower::kubernetes::GKE_PLUGIN;
 use crate::k8s::manifests::security::{Violation, unsafe_sysctl, violations};
 use crate::k8s::manifests::{Manifest, Object, Pods, kinds};
 use crate::language::design::{Capability, Component, GENERATED, PodSecurity, Word as _};
 use crate::plan::namespaces::default_level;
 use crate::plan::nodes::final_pod::{FinalPod, Rails, Written};
 use crate::plan::nodes::privileges::{DevicePrivileges, IPC_LOCK};
+use crate::plan::pods::rails::GKE_PLUGIN_HOST_PATH;
 use crate::support::base::names::list_of;
 use crate::support::base::{Diagnostic, Severity};
 
@@ -191,8 +191,9 @@ fn added_for_devices(
 
 fn is_for_devices(pods: &Pods, privileges: DevicePrivileges, violation: &Violation) -> bool {
     let mut sources = pods.node.all("spec.volumes.*").flat_map(|volume| volume.pairs());
-    let is_plugin =
-        sources.any(|(key, source)| key.span == violation.at && source.str("path") == GKE_PLUGIN);
+    let is_plugin = sources.any(|(key, source)| {
+        key.span == violation.at && source.str("path") == GKE_PLUGIN_HOST_PATH
+    });
 
     privileges.locks_memory && (is_plugin || violation.setting.contains(IPC_LOCK))
         || privileges.shares_ipc && violation.setting.contains("hostIPC")

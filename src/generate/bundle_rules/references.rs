@@ -11,13 +11,14 @@ use compact_str::CompactString;
 
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
-use crate::generate::lower::kubernetes::{Input, QUEUE_LABEL, incomplete};
+use crate::generate::lower::kubernetes::{Input, incomplete};
 use crate::generate::lower::object::ObjectBuilder;
 use crate::k8s::manifests::kinds;
 use crate::k8s::manifests::tree::At as _;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Manifest, Object, Pods};
 use crate::language::design::{Component, Design, GpuVendor, Workload};
+use crate::plan::pods::queues::QUEUE_LABEL;
 use crate::support::base::compact::set_of;
 use crate::support::base::names::nearest;
 use crate::support::base::{Diagnostic, Severity, Span};

@@ -35,6 +35,21 @@ impl Design {
         self.cluster.supplier(Component::Hosts).is_bundle()
     }
 
+    /// The class in which jobs claim their scratch space. Only a class that the bundle generates,
+    /// and that creates volumes, needs such a twin, because it keeps the data of deleted PVCs.
+    pub(crate) fn scratch_class(&self, id: StorageId, part: Option<usize>) -> Option<String> {
+        let storage = &self.storages[id];
+        let is_class_of_k3s = matches!(storage.kind, StorageKind::LocalPath(_))
+            && self.cluster.distribution.packages_driver(storage.word())
+            && storage.name == super::distributions::K3S_CLASS
+            && !self.replaces_local_path();
+        let creates_volumes = self.created_ebs_class(storage).is_some()
+            || storage.ceph().is_some()
+            || storage.dynamic_class().is_some();
+
+        (creates_volumes && !is_class_of_k3s).then(|| storage.class(part) + super::SCRATCH_SUFFIX)
+    }
+
     /// The hosts upload backups themselves, so a bucket without volumes needs no driver.
     pub(crate) fn needs_driver(&self, storage: &Storage) -> bool {
         let is_own = |id: StorageId| self.storages[id].name == storage.name;

@@ -230,3 +230,14 @@ fn names_first(value: &mut Value) {
         _ => {}
     }
 }
+
+/// Any namespaced Kubernetes object.
+pub(crate) trait Namespaced:
+    Resource<Scope = NamespaceResourceScope> + Metadata<Ty = ObjectMeta> + Serialize
+{
+}
+
+impl<K> Namespaced for K where
+    K: Resource<Scope = NamespaceResourceScope> + Metadata<Ty = ObjectMeta> + Serialize
+{
+}

@@ -16,6 +16,7 @@ pub(crate) mod links;
 pub(crate) mod mac_table;
 pub mod materials;
 pub mod names;
+pub mod nccl;
 pub mod nics;
 pub mod path;
 pub(crate) mod peer_traffic;

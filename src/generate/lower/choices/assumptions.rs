@@ -699,8 +699,7 @@ impl Assumptions<'_> {
         let names = quoted(resources::ports(design, pool, pool.hosts[0]).keys());
         self.unless_set(at, "names.rdma_resources", format!("The nodes advertise {names}"));
 
-        let networks =
-            crate::generate::lower::kubernetes::planned_attachments(design, &self.c.topology);
+        let networks = crate::plan::pods::rails::planned_attachments(design, &self.c.topology);
         if !networks.is_empty() {
             if design.installs_cluster() {
                 self.add(

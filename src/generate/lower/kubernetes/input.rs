@@ -3,12 +3,9 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::Toleration;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use k8s_openapi::{Metadata, NamespaceResourceScope, Resource};
-use serde::Serialize;
 
 use super::super::kinds::{StringMap, tolerations};
-use super::super::object::{Document, ObjectBuilder};
+use super::super::object::{Document, Namespaced, ObjectBuilder};
 use crate::generate::Compilation;
 use crate::language::design::{
     Component, ControlPlane, Design, Origin, Pool, PoolId, Supplier, Workload,
@@ -49,7 +46,7 @@ impl<'a> Input<'a> {
 
     /// An object with the workload's name and namespace.
     pub(super) fn workload_object(&self, workload: &Workload, object: impl Namespaced) -> Document {
-        self.maker.namespaced(&workload.at, &workload.namespace, &workload.name, object)
+        self.compilation.cluster().workload_object(workload, object)
     }
 
     /// A monitoring object whose source is the cluster's `observability` block.
@@ -109,17 +106,6 @@ impl<'a> Input<'a> {
     pub(super) fn agent_tolerations(&self, pool: PoolId) -> Vec<Toleration> {
         tolerations(&self.compilation.nodes.agent_taints[pool])
     }
-}
-
-/// Any namespaced Kubernetes object.
-pub(super) trait Namespaced:
-    Resource<Scope = NamespaceResourceScope> + Metadata<Ty = ObjectMeta> + Serialize
-{
-}
-
-impl<K> Namespaced for K where
-    K: Resource<Scope = NamespaceResourceScope> + Metadata<Ty = ObjectMeta> + Serialize
-{
 }
 
 /// Adds a comment to the first document only, to avoid repeating it throughout the file.

@@ -4,7 +4,6 @@
 pub(crate) mod admission;
 pub(crate) mod constraints;
 mod dashboards;
-mod dra;
 pub mod gateways;
 pub mod gpu;
 mod input;
@@ -23,15 +22,13 @@ pub(crate) mod workloads;
 
 pub(crate) use input::API_POLICY;
 pub use input::Input;
-use input::{Namespaced, explain_first};
-pub(crate) use rdma::gke::PLUGIN_HOST_PATH as GKE_PLUGIN;
-pub use scheduling::QUEUE_LABEL;
+use input::explain_first;
 pub use workloads::incomplete;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::kinds::{Kustomization, KustomizePatch, non_empty};
-use super::object::Document;
+use super::object::{Document, Namespaced};
 use super::{Artifacts, FolderSettings};
 use crate::generate::Compilation;
 use crate::support::base::bundle_path::BundlePath;
@@ -39,7 +36,6 @@ use crate::support::base::compact::Order as _;
 use crate::support::base::folder::Folder;
 
 pub use rdma::drained_at_once;
-pub(crate) use rdma::planned_attachments;
 
 /// Generates `kubernetes/`.
 pub fn lower(compilation: &Compilation, artifacts: &mut Artifacts) {

@@ -1,9 +1,7 @@
 //! Shared helpers for building pods.
 
 use k8s_openapi::api::apps::v1::{DaemonSet, DaemonSetSpec};
-use k8s_openapi::api::core::v1::{
-    ConfigMap, HostPathVolumeSource, PodSpec, PodTemplateSpec, Volume, VolumeMount,
-};
+use k8s_openapi::api::core::v1::{ConfigMap, PodSpec, PodTemplateSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use super::super::kinds::{labelled, string_map};
@@ -18,17 +16,6 @@ pub(super) fn daemon_set(label: &str, name: &str, pod: PodSpec) -> DaemonSet {
         ..Default::default()
     };
     DaemonSet { spec: Some(spec), ..Default::default() }
-}
-
-/// A hostPath volume. `kind` is the hostPath type, such as `DirectoryOrCreate`.
-pub(super) fn host_path_volume(name: &str, path: &str, kind: Option<&str>) -> Volume {
-    let source = HostPathVolumeSource { path: path.to_owned(), type_: kind.map(str::to_owned) };
-    Volume { name: name.to_owned(), host_path: Some(source), ..Default::default() }
-}
-
-/// Mounts `volume` at `path` in a container.
-pub(super) fn mount(volume: &str, path: &str) -> VolumeMount {
-    VolumeMount { name: volume.to_owned(), mount_path: path.to_owned(), ..Default::default() }
 }
 
 /// A ConfigMap that holds one file.

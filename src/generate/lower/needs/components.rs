@@ -5,7 +5,6 @@ use crate::generate::Compilation;
 use crate::generate::lower::hosts::prerequisites::Prerequisite;
 use crate::generate::lower::hosts::site;
 use crate::generate::lower::kubernetes::constraints::grants;
-use crate::generate::lower::kubernetes::planned_attachments;
 use crate::language::design::devices::{Agent, Gpus, Ports};
 use crate::language::design::{
     Addition, Capability, Cluster, Component, Existing, GpuVendor, Os, Pool, PoolId, Rdma,
@@ -14,6 +13,7 @@ use crate::language::design::{
 use crate::plan::addons::operators::gpu_operator;
 use crate::plan::nodes::privileges::DevicePrivileges;
 use crate::plan::nodes::{Resources, has_own_selector, resources, runtime};
+use crate::plan::pods::rails::planned_attachments;
 use crate::support::base::compact::set_of;
 use crate::support::base::escape::code;
 use crate::support::base::names::list_of;

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use crate::generate::Compilation;
-use crate::generate::lower::kubernetes::{planned_attachments, storage};
+use crate::generate::lower::kubernetes::storage;
 use crate::language::design::{Cluster, Component, Existing, StorageKind};
 use crate::plan::addons::operators;
+use crate::plan::pods::rails::planned_attachments;
 use crate::support::base::compact::{IntoSet as _, Order as _};
 use crate::support::versions::Chart;
 

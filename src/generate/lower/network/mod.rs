@@ -2,7 +2,6 @@
 
 mod flows;
 mod links;
-pub mod nccl;
 mod rows;
 pub(super) mod site;
 mod slurm;
@@ -13,6 +12,7 @@ use super::Artifacts;
 use crate::generate::Compilation;
 use crate::generate::picture;
 use crate::language::design::{Component, Design, FabricId, PortRef, System, SystemRow};
+use crate::plan::topology::nccl;
 use crate::plan::topology::{LinkPlan, names};
 use crate::support::base::Sources;
 

@@ -4,12 +4,7 @@ use std::fmt::Write as _;
 
 use super::Artifacts;
 use crate::generate::Compilation;
-use crate::language::design::{Addition, Component, Workload};
-
-/// The directory with the templates of a workload's queue or namespace.
-pub(super) fn directory(c: &Compilation, workload: &Workload) -> String {
-    format!("users/{}", workload.queue.map_or(&workload.namespace, |id| &c.design.queues[id].name))
-}
+use crate::language::design::{Addition, Component};
 
 pub(super) fn lower(c: &Compilation, artifacts: &mut Artifacts) {
     let (d, mut settings) = (&c.design, String::new());

@@ -8,6 +8,7 @@
 pub mod amd;
 pub mod argocd;
 pub mod ceph;
+pub mod containers;
 pub mod flux;
 pub mod gateways;
 pub mod gke;

@@ -10,7 +10,6 @@ use super::jobs::NETWORK_ANNOTATIONS;
 use crate::generate::lower::Artifacts;
 use crate::generate::lower::artifacts::patch;
 use crate::generate::lower::kubernetes::Input;
-use crate::generate::lower::kubernetes::scheduling::{gang_priority, priority_name};
 use crate::generate::lower::kubernetes::workloads::completed_objects;
 use crate::k8s::manifests::kinds::states_only_rules;
 use crate::k8s::manifests::security::CAPABILITIES;
@@ -21,6 +20,7 @@ use crate::plan::nodes::privileges::{DevicePrivileges, IPC_LOCK};
 use crate::plan::nodes::queues::requests::priority;
 use crate::plan::nodes::resources::format_bytes;
 use crate::plan::nodes::{runtime, selector};
+use crate::plan::pods::queues::{gang_priority, priority_name};
 use crate::support::base::compact::IntoMap as _;
 
 /// The grace period that every user can ask for.

@@ -11,9 +11,9 @@ use super::super::policy_objects::{mutating, rule};
 use super::allowances::Allowances;
 use super::{IS_USER, Input, NAME as TENANTS, allowance_variables, allowed, jobs, label};
 use crate::generate::lower::Artifacts;
-use crate::generate::lower::kubernetes::scheduling::{QUEUE_LABEL, TIME_LIMIT_LABEL};
 use crate::language::design::{Amount, Design, Queue};
 use crate::plan::objects::kinds::labelled;
+use crate::plan::pods::queues::{QUEUE_LABEL, TIME_LIMIT_LABEL};
 use crate::support::versions::Feature;
 
 const NAME: &str = "aic-job-defaults";

@@ -6,10 +6,8 @@ use std::sync::LazyLock;
 use k8s_openapi::api::admissionregistration::v1::Validation;
 
 use super::{allowed, validation, with_choices};
-use crate::generate::lower::kubernetes::scheduling::{
-    PRIORITY_LABEL, QUEUE_LABEL, TIME_LIMIT_LABEL,
-};
 use crate::language::design::{Controller, Scheduler};
+use crate::plan::pods::queues::{PRIORITY_LABEL, QUEUE_LABEL, TIME_LIMIT_LABEL};
 
 /// Pods, and the kinds that a queue's users can be allowed to submit, by API group.
 pub fn resources() -> impl Iterator<Item = (&'static str, Vec<&'static str>)> {

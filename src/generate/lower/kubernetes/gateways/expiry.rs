@@ -7,11 +7,11 @@ use k8s_openapi::api::core::v1::{
     ResourceRequirements, SeccompProfile, SecretVolumeSource, SecurityContext, Volume,
 };
 
-use super::super::pods::mount;
 use super::GatewayRoutes;
 use crate::generate::lower::kinds::{amounts, non_empty, strings};
 use crate::generate::lower::object::Document;
 use crate::language::design::{Design, GATEWAYS, Gateway, GatewayController, Issuer};
+use crate::plan::objects::kinds::containers::mount;
 use crate::support::base::names::shortened;
 use crate::support::versions;
 

@@ -4,8 +4,8 @@
 
 use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec};
 use k8s_openapi::api::core::v1::{
-    Capabilities, Container, GRPCAction, PodSpec, PodTemplateSpec, Probe, ResourceRequirements,
-    SeccompProfile, SecurityContext, Service, ServiceAccount, ServicePort, ServiceSpec,
+    Container, GRPCAction, PodSpec, PodTemplateSpec, Probe, ResourceRequirements, Service,
+    ServiceAccount, ServicePort, ServiceSpec,
 };
 use k8s_openapi::api::rbac::v1::{PolicyRule, Role, RoleBinding, RoleRef, Subject};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -20,6 +20,7 @@ use crate::generate::lower::object::Document;
 use crate::generate::lower::yaml;
 use crate::language::design::{Route, Workload};
 use crate::plan::flows::member_label;
+use crate::plan::objects::kinds::containers::unprivileged;
 use crate::support::versions;
 
 const NAME: &str = "app.kubernetes.io/name";
@@ -142,26 +143,6 @@ fn container(workload: &Workload) -> Container {
         readiness_probe: Some(Probe { grpc, ..Default::default() }),
         resources: Some(ResourceRequirements { requests, ..Default::default() }),
         ..unprivileged("picker", versions::PICKER)
-    }
-}
-
-/// A container that meets every Pod Security level.
-pub fn unprivileged(name: &str, image: &str) -> Container {
-    let security_context = Some(SecurityContext {
-        allow_privilege_escalation: Some(false),
-        run_as_non_root: Some(true),
-        capabilities: Some(Capabilities { drop: Some(strings(["ALL"])), add: None }),
-        seccomp_profile: Some(SeccompProfile {
-            type_: "RuntimeDefault".into(),
-            localhost_profile: None,
-        }),
-        ..Default::default()
-    });
-    Container {
-        name: name.into(),
-        image: Some(image.into()),
-        security_context,
-        ..Default::default()
     }
 }
 

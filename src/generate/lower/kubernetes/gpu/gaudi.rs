@@ -6,9 +6,10 @@ use k8s_openapi::api::core::v1::{Affinity, Container, PodSpec, SecurityContext};
 use super::super::super::Artifacts;
 use super::super::super::kinds::pool_affinity;
 use super::super::Input;
-use super::super::pods::{daemon_set, host_path_volume, mount};
+use super::super::pods::daemon_set;
 use super::{GpuPool, pool_tolerations, vendor_pools};
 use crate::language::design::GpuVendor;
+use crate::plan::objects::kinds::containers::{host_path_volume, mount};
 use crate::support::versions;
 
 const NAME: &str = "habanalabs-device-plugin";

@@ -13,12 +13,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde_json::json;
 
 use super::super::Input;
-use super::super::pods::{daemon_set, file_config_map, host_path_volume, mount};
+use super::super::pods::{daemon_set, file_config_map};
 use crate::generate::lower::kinds::readiness::{Condition, NodeReadinessRule, RuleSpec};
 use crate::generate::lower::kinds::{amounts, env_from_field, strings};
 use crate::generate::lower::object::Document;
 use crate::language::design::Pool;
 use crate::language::design::health::{CONDITION, TAINT};
+use crate::plan::objects::kinds::containers::{host_path_volume, mount};
 use crate::support::base::xid;
 use crate::support::versions;
 

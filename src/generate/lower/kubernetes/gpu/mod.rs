@@ -12,7 +12,6 @@ mod plugin;
 pub mod runtime;
 pub(crate) mod user_claims;
 
-pub use dra::{Claims, claims};
 pub use modules::{ANY_TOPOLOGY, Modules};
 pub(in crate::generate::lower) use nvidia::chart_values;
 

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::super::Input;
-use super::dra::{devices, template};
 use crate::generate::lower::Artifacts;
 use crate::language::design::{Design, PoolId, Queue};
 use crate::plan::nodes::dra::Claim;
 use crate::plan::nodes::resources::{claims_gpus, gpus};
 use crate::plan::objects::object::Document;
+use crate::plan::pods::claims::{devices, template};
 
 /// A template for one number of GPUs. Users write its name into their jobs, so it has no checksum.
 pub(crate) struct UserClaim<'a> {

@@ -156,8 +156,11 @@ fn storage_quotas(input: &Input, namespace: &str) -> Vec<(String, Quantity)> {
         if !requests.contains_key(&class) {
             continue;
         }
-        let scratch =
-            if design.is_scratch(id) { storage::scratch_class(input, volume) } else { None };
+        let scratch = if design.is_scratch(id) {
+            design.scratch_class(volume.storage, volume.part)
+        } else {
+            None
+        };
         if let Some(name) = &scratch {
             requests.entry(name.clone()).or_default();
         }

@@ -2,12 +2,13 @@
 
 use serde_json::{Value, json};
 
-use super::{Rail, ports_of};
+use super::Rail;
 use crate::generate::lower::kinds::multus::{
     NetworkAttachmentDefinition, NetworkAttachmentDefinitionSpec,
 };
 use crate::generate::lower::object::Document;
 use crate::language::design::{Capability, Ipam, Network};
+use crate::plan::pods::rails::ports_of;
 use crate::plan::topology::rails::pod_router;
 
 /// The plugins, in order. `sbr` sends the traffic of each address through the router of its rail.

@@ -3,13 +3,14 @@
 
 use k8s_openapi::api::resource::v1::{DeviceClass, DeviceClassSpec};
 
-use super::super::dra::{PORTS, cel_selector};
 use super::{Files, PoolRails};
+use crate::plan::nodes::resources::PORT_CLASS;
+use crate::plan::pods::claims::cel_selector;
 
 /// Generates the DeviceClass for RDMA ports, which all pools share.
 pub(super) fn lower(rails: &PoolRails, files: &mut Files) {
     files.entry("deviceclass.yaml").or_insert_with(|| {
-        let document = rails.input.maker.cluster((&rails.pool.at, "rdma"), PORTS, class());
+        let document = rails.input.maker.cluster((&rails.pool.at, "rdma"), PORT_CLASS, class());
         vec![document.because(
             "/spec/selectors",
             "Matches only RDMA ports. Otherwise, a claim could get a bridge or the pod network's \

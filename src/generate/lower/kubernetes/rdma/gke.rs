@@ -6,14 +6,12 @@
 use k8s_openapi::api::core::v1::{Container, PodSpec};
 
 use super::super::super::kinds::strings;
-use super::super::pods::{daemon_set, host_path_volume, mount};
+use super::super::pods::daemon_set;
 use super::{Files, PoolRails};
+use crate::plan::objects::kinds::containers::{host_path_volume, mount};
+use crate::plan::pods::rails::{GKE_PLUGIN_HOST_PATH, GKE_PLUGIN_MOUNT_PATH};
 use crate::support::versions::clouds::GIB;
 
-/// The plugin path on the host, in one of the few writable directories of the node image.
-pub const PLUGIN_HOST_PATH: &str = "/home/kubernetes/bin/gib";
-/// The plugin path in pods.
-pub const PLUGIN_MOUNT_PATH: &str = "/usr/local/gib";
 const NAME: &str = "nccl-rdma-installer";
 
 /// Generates the plugin installer DaemonSet for a pool.
@@ -39,7 +37,7 @@ fn pod(rails: &PoolRails) -> PodSpec {
         containers: vec![pause()],
         volumes: Some(vec![host_path_volume(
             "library",
-            PLUGIN_HOST_PATH,
+            GKE_PLUGIN_HOST_PATH,
             Some("DirectoryOrCreate"),
         )]),
         ..Default::default()
@@ -63,7 +61,7 @@ fn install() -> Container {
             "/scripts/container_entry.sh install --install-nccl && chmod --recursive a+rX \
             /usr/local/gib",
         ])),
-        volume_mounts: Some(vec![mount("library", PLUGIN_MOUNT_PATH)]),
+        volume_mounts: Some(vec![mount("library", GKE_PLUGIN_MOUNT_PATH)]),
         ..Default::default()
     }
 }

@@ -5,7 +5,6 @@ use std::net::IpAddr;
 
 use ipnet::{IpNet, IpSubnets, Ipv4Subnets, Ipv6Subnets};
 use k8s_openapi::api::core::v1::NodeSelector;
-use rustc_hash::FxHashSet;
 use serde_json::{Value, json};
 
 use super::super::super::kinds::network_operator::{
@@ -15,10 +14,9 @@ use super::super::super::kinds::nodes_of;
 use super::super::super::object::Document;
 use super::super::Namespaced;
 use super::{NAMESPACE, Rail};
-use crate::generate::Compilation;
 use crate::language::design::devices::CniDirectories;
-use crate::language::design::{Design, Ipam, Network, NetworkId, WorkloadId};
-use crate::plan::topology::addresses::{Address, Owner, free_addresses};
+use crate::language::design::{Design, Ipam, Network};
+use crate::plan::topology::addresses::{Address, Owner};
 use crate::plan::topology::rails::{pod_router, routes};
 
 /// The `ipam` section of the network's CNI configuration.
@@ -56,29 +54,6 @@ fn whereabouts(rail: &Rail, network: &Network) -> Value {
         configuration["exclude"] = json!(reserved);
     }
     configuration
-}
-
-/// The address of a single-pod workload on a network with static IPAM. This is the first address
-/// not assigned to a host, a switch or an earlier workload.
-pub fn workload_address(
-    c: &Compilation,
-    workload: WorkloadId,
-    network: NetworkId,
-) -> Option<IpAddr> {
-    let taken = assigned_addresses(c, network);
-    let free = free_addresses(&c.design.networks[network]);
-    free.filter(|address| !taken.contains(address)).nth(rdma_workload_index(&c.design, workload))
-}
-
-/// The addresses that the plan assigns on a network.
-fn assigned_addresses(c: &Compilation, network: NetworkId) -> FxHashSet<IpAddr> {
-    let addresses = c.topology.addresses.iter().filter(|a| a.network == network);
-    addresses.map(|a| a.address).collect()
-}
-
-/// The number of RDMA workloads declared before `workload`. Each uses one address per network.
-fn rdma_workload_index(design: &Design, workload: WorkloadId) -> usize {
-    design.workloads.with_ids().filter(|(id, w)| *id < workload && w.rdma).count()
 }
 
 /// The subnets that cover exactly the range from `from` to `to`.

@@ -5,7 +5,7 @@
 mod chain;
 mod dra;
 mod firmware;
-pub mod gke;
+mod gke;
 mod host_device;
 mod ipam;
 mod policy;
@@ -23,22 +23,17 @@ use super::super::kinds::network_operator::{
 };
 use super::super::{Artifacts, object::Document};
 use super::Input;
-use crate::generate::Compilation;
 use crate::language::design::devices::layouts::{self, Selector};
 use crate::language::design::devices::{Chain, Ports};
-use crate::language::design::{
-    AttachmentName, Component, Design, Fabric, Network, Nic, Pool, PoolId, PoolRdma, Rdma,
-};
+use crate::language::design::{Component, Fabric, Network, Nic, Pool, PoolId, PoolRdma, Rdma};
 use crate::plan::nodes::levels::rail_layout_label;
 use crate::plan::nodes::resources::RailPort;
-use crate::plan::topology::Topology;
+use crate::plan::pods::rails;
 use crate::plan::topology::rails::{PodNetwork, User};
-use crate::support::base::compact::{Order as _, set_of};
 use crate::support::base::folder::Folder;
 use crate::support::base::names::shortened;
 use crate::support::versions;
 
-pub use ipam::workload_address;
 pub use sriov::drained_at_once;
 
 const NAMESPACE: &str = "nvidia-network-operator";
@@ -279,7 +274,7 @@ impl<'a> Rail<'a> {
     }
 
     fn user(&self) -> Option<&'a User> {
-        user(self.input.compilation, self.pool, &self.port)
+        rails::user(self.input.compilation.cluster(), self.pool, &self.port)
     }
 
     /// The plan of [`Self::attached_network`].
@@ -330,79 +325,4 @@ impl<'a> Rail<'a> {
         }
         selectors
     }
-}
-
-/// The rails that the pods of a pool request. AIC0715 reports hosts that have other rails.
-pub fn ports_of(design: &Design, pool: &Pool) -> Vec<RailPort> {
-    let rails = Ports::of(design, pool).into_iter().flat_map(|ports| &ports.layout.rails);
-    rails.map(RailPort::of).collect()
-}
-
-/// The pool's entry in the plan of a rail's network, if its pods attach to that network.
-fn user<'a>(c: &'a Compilation, pool: &Pool, port: &RailPort) -> Option<&'a User> {
-    let user = c.topology.rails.user(&c.design, pool, port.network(&c.design)?)?;
-    user.is_attached.then_some(user)
-}
-
-/// The rail ports on which the pool's pods attach to a secondary network.
-pub fn attached_ports(c: &Compilation, pool: &Pool) -> Vec<RailPort> {
-    let mut ports = ports_of(&c.design, pool);
-    ports.retain(|port| user(c, pool, port).is_some());
-    ports
-}
-
-/// The value of the Multus networks annotation for `ports`.
-pub fn attachments(c: &Compilation, pool: &Pool, ports: &[RailPort]) -> String {
-    let names = match pool.provided_rdma.is_empty() {
-        true => ports.iter().map(|port| attachment(c, pool, port)).collect(),
-        false => provided_attachments(&c.design, pool),
-    };
-    Vec::from_iter(names.iter().map(AttachmentName::for_multus)).join(", ")
-}
-
-/// The networks of a fabric that only the provider knows. Each attachment takes one device.
-fn provided_attachments(design: &Design, pool: &Pool) -> Vec<AttachmentName> {
-    let names = &design.cluster.names.rdma_networks;
-    let count =
-        if names.len() == 1 { pool.provided_units.min(MOST_PORTS) as usize } else { names.len() };
-    names.iter().cycle().take(count).map(|name| AttachmentName::parse(name)).collect()
-}
-
-/// More than any host has.
-const MOST_PORTS: i64 = 256;
-
-/// The secondary network of an attached port.
-pub fn attachment(c: &Compilation, pool: &Pool, port: &RailPort) -> AttachmentName {
-    user(c, pool, port).map(|user| qualified_name(&c.design, user)).unwrap_or_default()
-}
-
-fn qualified_name(design: &Design, user: &User) -> AttachmentName {
-    let existing = RailPort::of(&user.rail).existing(design, &design.cluster.names.rdma_networks);
-    AttachmentName::parse(existing.unwrap_or(&user.attachment))
-}
-
-/// The `NAMESPACE/NAME` of each network that the pods attach.
-pub(crate) fn planned_attachments(design: &Design, topology: &Topology) -> Vec<String> {
-    let mut users = Vec::from_iter(topology.rails.networks.values().flat_map(|pods| &pods.users));
-    users.retain(|user| user.is_attached);
-    users.order_by_key(|user| (user.pool, user.rail.index, user.rail.plane));
-
-    let mut names = Vec::from_iter(users.into_iter().map(|user| qualified_name(design, user)));
-    for pool in design.pools.iter().filter(|pool| !pool.provided_rdma.is_empty()) {
-        names.extend(provided_attachments(design, pool));
-    }
-
-    // A relative name needs an object wherever a pod can use RDMA.
-    let with_rdma = design.workloads.iter().filter(|workload| workload.rdma);
-    let mut homes = set_of(with_rdma.map(|workload| workload.namespace.as_str()));
-    homes.extend(design.queue_namespaces().map(String::as_str));
-
-    let mut objects = Vec::new();
-    for name in names {
-        match &name.namespace {
-            Some(namespace) => objects.push(name.object_for(namespace)),
-            None => objects.extend(homes.iter().map(|home| name.object_for(home))),
-        }
-    }
-    objects
 }

@@ -7,10 +7,9 @@ use k8s_openapi::api::core::v1::{
 use serde_json::Value;
 
 use super::{NAMESPACE, PoolRails};
-use crate::generate::lower::kubernetes::pods::{
-    daemon_set, file_config_map, host_path_volume, mount,
-};
+use crate::generate::lower::kubernetes::pods::{daemon_set, file_config_map};
 use crate::generate::lower::object::Document;
+use crate::plan::objects::kinds::containers::{host_path_volume, mount};
 use crate::support::base::names::shortened;
 use crate::support::versions;
 

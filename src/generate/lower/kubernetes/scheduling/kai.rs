@@ -6,16 +6,11 @@
 use super::super::super::kinds::kai::{
     Level as TopologyLevel, Queue, QueueSpec, Resources, Share, Topology, TopologySpec,
 };
-use super::super::super::kinds::{StringMap, string_map};
 use super::super::super::{Artifacts, object::Document};
 use super::super::Input;
-use super::{Backend, Cohort, cohorts, gang_priority, keeps_borrowed, level_keys, queued_pools};
-use crate::language::design::{
-    self, Amount, Design, Level, Origin, Place, PoolId, Preemption, Workload,
-};
-use crate::plan::nodes::{PodShape, levels};
+use super::{Backend, Cohort, cohorts, keeps_borrowed, level_keys, queued_pools};
+use crate::language::design::{self, Amount, Design, Origin, PoolId, Preemption};
 
-const QUEUE: &str = "kai.scheduler/queue";
 /// The parent of queues that have no cohort. KAI requires a parent queue.
 const DEFAULT_PARENT: &str = "aic";
 /// A duration longer than any job.
@@ -24,82 +19,8 @@ const UNLIMITED: i64 = -1;
 const UNLIMITED_SHARE: Share = Share { quota: UNLIMITED, limit: UNLIMITED, over_quota_weight: 1 };
 
 /// KAI binds pods itself. It preempts only workloads with a priority below 100.
-pub(super) const MODE: Backend = Backend {
-    queues,
-    label_controller,
-    pod_metadata,
-    gang: |_, _, _| None,
-    priorities: [50, 40, 125],
-};
-
-/// Adds the queue label and the topology annotations.
-fn label_controller(input: &Input, workload: &Workload, document: Document) -> Document {
-    let d = input.design();
-    let document = document.label(QUEUE, workload.queue.map_or("", |queue| &d.queues[queue].name));
-    let mut document = match gang_priority(d, workload) {
-        // Without the second label, the priority would decide whether KAI can preempt the workload.
-        Some(class) => document
-            .label("priorityClassName", &class)
-            .label("kai.scheduler/preemptibility", "preemptible"),
-        None => document,
-    };
-
-    // KAI refuses a controller that names a topology, but no level for all of its pods.
-    if workload.place.slice.is_none() {
-        for (key, value) in topology_annotations(input, workload) {
-            document = document.annotation(&key, value);
-        }
-    }
-    document
-}
-
-/// KAI reads slice settings from the pods, and other topology settings from their controller.
-fn pod_metadata(input: &Input, workload: &Workload, _: &PodShape) -> (StringMap, StringMap) {
-    let queue = workload
-        .queue
-        .map(|queue| string_map([(QUEUE, &input.design().queues[queue].name)]))
-        .unwrap_or_default();
-    (
-        queue,
-        // A slice of one pod is always in one domain, and KAI refuses it.
-        if workload.place.slice > Some(1) {
-            topology_annotations(input, workload)
-        } else {
-            StringMap::new()
-        },
-    )
-}
-
-fn topology_annotations(input: &Input, workload: &Workload) -> StringMap {
-    if workload.is_served() && workload.nodes <= 1 {
-        return StringMap::new();
-    }
-
-    let d = input.design();
-    let placement = &levels::place(d, &input.compilation.nodes, workload);
-    let (Some((mode, level)), Some(pool)) = (requested_level(placement), d.pool_of(workload))
-    else {
-        return StringMap::new();
-    };
-    let mut out = string_map([("kai.scheduler/topology", d.pools[pool].name.clone())]);
-    out.insert(placement_key(placement, mode), levels::key(d, level));
-    out.extend(
-        placement.slice.map(|size| ("kai.scheduler/segment-size".to_owned(), size.to_string())),
-    );
-    out
-}
-
-/// The placement mode (`required` or `preferred`) and the topology level.
-fn requested_level(placement: &Place) -> Option<(&'static str, Level)> {
-    let required = placement.within.map(|level| ("required", level));
-    required.or(placement.prefer.map(|level| ("preferred", level)))
-}
-
-/// The annotation key for the topology level of each slice or of the whole workload.
-fn placement_key(placement: &Place, mode: &str) -> String {
-    let scope = if placement.slice.is_some() { "segment-topology" } else { "topology" };
-    format!("kai.scheduler/{scope}-{mode}-placement")
-}
+pub(super) const MODE: Backend =
+    Backend { queues, gang: |_, _, _| None, priorities: [50, 40, 125] };
 
 /// Writes the Queue and Topology objects.
 fn queues(input: &Input, artifacts: &mut Artifacts) {

@@ -11,86 +11,19 @@ use super::super::super::kinds::kueue::{
     Level, LocalQueue, LocalQueueSpec, Preemption, ResourceFlavor, ResourceFlavorSpec,
     ResourceGroup, ResourceQuota, Topology, TopologySpec,
 };
-use super::super::super::kinds::{StringMap, non_empty, string_map};
+use super::super::super::kinds::{non_empty, string_map};
 use super::super::super::{Artifacts, object::Document};
 use super::super::Input;
-use super::{Backend, cohorts, level_keys, priority_name};
-use crate::language::design::{
-    self, Addition, Design, Origin, Place, Queue, QueueId, Reclaim, Workload,
-};
+use super::{Backend, cohorts, level_keys};
+use crate::language::design::{self, Origin, Queue, QueueId, Reclaim};
+use crate::plan::nodes::format_amount;
 use crate::plan::nodes::queues::quotas::{Flavor, Quota, Quotas, can_label, flavor_label};
-use crate::plan::nodes::queues::requests::priority;
-use crate::plan::nodes::{PodShape, format_amount, levels};
 use crate::plan::objects::kinds::agent_tolerations;
 use crate::support::base::compact::{IntoSet as _, map_of};
 
-/// The label that names an object's WorkloadPriorityClass.
-pub const PRIORITY_LABEL: &str = "kueue.x-k8s.io/priority-class";
-/// The label with the seconds after which Kueue stops an admitted job.
-pub const TIME_LIMIT_LABEL: &str = "kueue.x-k8s.io/max-exec-time-seconds";
-/// The label that assigns an object to a LocalQueue.
-pub const QUEUE_LABEL: &str = design::KUEUE_QUEUE;
-
 /// Kueue admits whole workloads, and kube-scheduler binds the pods to the nodes that Kueue assigns.
-pub(super) const MODE: Backend = Backend {
-    queues: lower,
-    label_controller,
-    pod_metadata,
-    gang: |_, _, _| None,
-    priorities: [1000, 500, 2000],
-};
-
-/// Adds the labels for the queue, the priority and the time limit.
-fn label_controller(input: &Input, workload: &Workload, document: Document) -> Document {
-    let d = input.design();
-    let queue = workload.queue.map_or("", |queue| &d.queues[queue].name);
-    let mut document = document.label(QUEUE_LABEL, queue);
-    if d.adds(Addition::JobPriorities) {
-        document = document.label(PRIORITY_LABEL, &priority_name(priority(d, workload)));
-    }
-    match workload.queue.and_then(|queue| d.queues[queue].time_limit) {
-        Some(limit) if !workload.is_served() => {
-            document.label(TIME_LIMIT_LABEL, &limit.whole().to_string())
-        }
-        _ => document,
-    }
-}
-
-/// The topology annotations. A leader with a separate pod template is grouped with its workers.
-fn pod_metadata(input: &Input, workload: &Workload, shape: &PodShape) -> (StringMap, StringMap) {
-    if input.design().admits_by_quota_alone() {
-        return Default::default();
-    }
-
-    let place = levels::place(input.design(), &input.compilation.nodes, workload);
-    let mut annotations = topology_annotations(input.design(), &place);
-    if !annotations.is_empty() && has_leader_template(workload, shape) {
-        annotations.insert("kueue.x-k8s.io/podset-group-name".into(), workload.name.clone());
-    }
-    (StringMap::new(), annotations)
-}
-
-fn topology_annotations(design: &Design, placement: &Place) -> StringMap {
-    let key = |level| levels::key(design, level);
-    match (placement.within, placement.prefer, placement.slice) {
-        (Some(level), _, Some(slice)) => string_map([
-            ("kueue.x-k8s.io/podset-slice-required-topology", key(level)),
-            ("kueue.x-k8s.io/podset-slice-size", slice.to_string()),
-        ]),
-        (Some(level), _, None) => {
-            string_map([("kueue.x-k8s.io/podset-required-topology", key(level))])
-        }
-        (None, Some(level), _) => {
-            string_map([("kueue.x-k8s.io/podset-preferred-topology", key(level))])
-        }
-        _ => StringMap::new(),
-    }
-}
-
-/// Whether the leader has a separate pod template and the topology level applies to the whole gang.
-fn has_leader_template(workload: &Workload, shape: &PodShape) -> bool {
-    shape.gang > 1 && workload.place.slice.is_none() && shape.controller.templates().0.is_some()
-}
+pub(super) const MODE: Backend =
+    Backend { queues: lower, gang: |_, _, _| None, priorities: [1000, 500, 2000] };
 
 fn lower(input: &Input, artifacts: &mut Artifacts) {
     let flavors = input.compilation.nodes.admission.quotas.flavors.iter();

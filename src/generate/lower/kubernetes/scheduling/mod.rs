@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::scheduling::v1::PriorityClass;
 
+use super::super::kinds::int;
 use super::super::kinds::kueue::WorkloadPriorityClass;
-use super::super::kinds::{StringMap, int, string_map};
 use super::super::{Artifacts, object::Document};
 use super::Input;
 use crate::language::design::{
@@ -19,19 +19,13 @@ use crate::language::design::{
 use crate::plan::nodes::PodShape;
 use crate::plan::nodes::queues::quotas::{configures_kueue, default_priority};
 use crate::plan::nodes::queues::requests::priority;
+use crate::plan::pods::queues::priority_name;
 use crate::support::base::compact::{IntoSet as _, set_of};
-
-pub use kueue::{PRIORITY_LABEL, QUEUE_LABEL, TIME_LIMIT_LABEL};
-pub use volcano::network_topology;
 
 /// The scheduler-specific handling of queues and queued workloads.
 struct Backend {
     /// Writes the queues.
     queues: fn(&Input, &mut Artifacts),
-    /// Labels the controller of a queued workload.
-    label_controller: fn(&Input, &Workload, Document) -> Document,
-    /// Returns the pod labels and annotations.
-    pod_metadata: fn(&Input, &Workload, &PodShape) -> (StringMap, StringMap),
     /// Returns the PodGroup, if the scheduler needs one.
     gang: fn(&Input, &Workload, &PodShape) -> Option<Document>,
     /// The PriorityClass values for training, batch and service pods, in that order.
@@ -57,48 +51,6 @@ pub fn lower(input: &Input, artifacts: &mut Artifacts) {
     }
 }
 
-/// The `schedulerName` for a workload's pods, or `None` for kube-scheduler.
-pub fn scheduler(design: &Design, workload: &Workload) -> Option<&'static str> {
-    let scheduler = match workload.existing_queue() {
-        Some(existing) => existing.scheduler.behavior(),
-        None => workload.queue.map(|_| design.scheduler())?,
-    };
-    scheduler.membership().map(|_| scheduler.name)
-}
-
-/// Adds the metadata that submits a workload's controller to its queue.
-pub fn with_queue_labels(input: &Input, workload: &Workload, mut document: Document) -> Document {
-    if workload.queue.is_some() {
-        return (backend(input.design()).label_controller)(input, workload, document);
-    }
-
-    for (key, value) in workload.controller_labels() {
-        document = document.label(key, value);
-    }
-    document
-}
-
-/// The pod labels and annotations that the scheduler requires.
-pub fn pod_metadata(
-    input: &Input,
-    workload: &Workload,
-    shape: &PodShape,
-) -> (StringMap, StringMap) {
-    if workload.queue.is_some() {
-        return (backend(input.design()).pod_metadata)(input, workload, shape);
-    }
-
-    let Some(existing) = workload.existing_queue() else { return Default::default() };
-    let Some(membership) = existing.scheduler.behavior().membership() else {
-        return Default::default();
-    };
-    let entry = string_map([(membership.key, existing.name)]);
-    match membership.map {
-        "labels" => (entry, StringMap::new()),
-        _ => (StringMap::new(), entry),
-    }
-}
-
 /// The workload's PodGroup, if the scheduler needs one.
 pub fn gang(input: &Input, workload: &Workload, shape: &PodShape) -> Option<Document> {
     workload.queue.and_then(|_| (backend(input.design()).gang)(input, workload, shape))
@@ -115,11 +67,6 @@ fn gang_size(design: &Design, workload: &Workload) -> i64 {
         WorkloadKind::Batch { .. } => 1,
         _ => workload.nodes.max(1),
     }
-}
-
-/// The WorkloadPriorityClass name for a priority value.
-pub fn priority_name(priority: i64) -> String {
-    if priority < 0 { format!("aic-m{}", -priority) } else { format!("aic-p{priority}") }
 }
 
 /// The names of a cohort and its parent.
@@ -207,11 +154,6 @@ fn workload_priorities(input: &Input) -> Vec<Document> {
         ));
     }
     classes
-}
-
-/// The PriorityClass of a gang for Volcano and KAI, if any workload sets a priority.
-pub fn gang_priority(design: &Design, workload: &Workload) -> Option<String> {
-    (workload.queue.is_some() && design.uses_priorities()).then(|| priority_name(workload.priority))
 }
 
 fn gang_priorities(input: &Input) -> Vec<Document> {

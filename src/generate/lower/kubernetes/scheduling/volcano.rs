@@ -6,40 +6,22 @@ use std::collections::BTreeSet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 
 use super::super::super::kinds::volcano::{
-    Exact, Guarantee, HyperNode, HyperNodeSpec, Member, MemberSelector, NetworkTopology, PodGroup,
-    PodGroupSpec, Queue, QueueSpec, SubGroupPolicy,
+    Exact, Guarantee, HyperNode, HyperNodeSpec, Member, MemberSelector, PodGroup, PodGroupSpec,
+    Queue, QueueSpec, SubGroupPolicy,
 };
-use super::super::super::kinds::{StringMap, labelled, quantities, string_map};
+use super::super::super::kinds::{labelled, quantities};
 use super::super::super::{Artifacts, object::Document};
 use super::super::Input;
-use super::{Backend, gang_priority, gang_size, keeps_borrowed, queued_pools};
+use super::{Backend, gang_size, keeps_borrowed, queued_pools};
 use crate::language::design::{Controller, Design, HostId, Level, Pool, PoolId, QueueId, Workload};
 use crate::plan::nodes::queues::quotas::Limit;
 use crate::plan::nodes::resources::{by_claim, device_class};
 use crate::plan::nodes::{PodShape, Resources, agent_selector};
+use crate::plan::pods::queues::{gang_priority, network_topology, tiers};
 use crate::support::base::compact::{IntoMap as _, IntoSet as _, set_of};
 
 /// Volcano binds pods itself, one PodGroup at a time.
-pub(super) const MODE: Backend = Backend {
-    queues: lower,
-    label_controller: |_, _, document| document,
-    pod_metadata,
-    gang,
-    priorities: [1000, 500, 2000],
-};
-
-/// The PodGroup annotation. A Volcano Job sets it automatically.
-fn pod_metadata(_: &Input, workload: &Workload, shape: &PodShape) -> (StringMap, StringMap) {
-    let is_volcano_job = shape.controller == Controller::VolcanoJob;
-    (
-        StringMap::new(),
-        if is_volcano_job {
-            StringMap::new()
-        } else {
-            string_map([("scheduling.k8s.io/group-name", &workload.name)])
-        },
-    )
-}
+pub(super) const MODE: Backend = Backend { queues: lower, gang, priorities: [1000, 500, 2000] };
 
 /// Writes the Queues and HyperNodes.
 fn lower(input: &Input, artifacts: &mut Artifacts) {
@@ -116,14 +98,8 @@ fn queue(input: &Input, id: QueueId) -> Document {
 /// One HyperNode per topology domain. Tier 1 is the narrowest level.
 fn tree(input: &Input, id: PoolId) -> Vec<Document> {
     let pool = &input.design().pools[id];
-    let tree = Tree { input, pool, levels: tiers(input, id).collect() };
+    let tree = Tree { input, pool, levels: tiers(input.compilation.cluster(), id).collect() };
     (0..tree.levels.len()).flat_map(|tier| tree.hypernodes(tier)).collect()
-}
-
-/// A pool's topology levels above the host level, with their label keys, narrowest first.
-fn tiers<'a>(input: &Input<'a>, pool: PoolId) -> impl Iterator<Item = &'a (Level, String)> {
-    let levels = input.compilation.nodes.levels[pool].iter();
-    levels.filter(|(level, _)| *level != Level::Host).rev()
 }
 
 /// The network topology of a pool.
@@ -210,28 +186,6 @@ fn hypernode_member(name: String) -> Member {
     }
 }
 
-/// Converts a workload's `place` block to a network topology constraint.
-pub fn network_topology(input: &Input, workload: &Workload) -> Option<NetworkTopology> {
-    // A replica on one node needs no constraint.
-    if workload.is_served() && workload.nodes <= 1 {
-        return None;
-    }
-
-    let pool = input.design().pool_of(workload)?;
-    let highest_tier_allowed = workload.place.within.and_then(|level| tier(input, pool, level));
-    let mode = match (highest_tier_allowed, workload.place.prefer) {
-        (Some(_), _) => "hard",
-        (None, Some(_)) => "soft",
-        (None, None) => return None,
-    };
-    Some(NetworkTopology { mode, highest_tier_allowed })
-}
-
-/// The tier number of a level. The narrowest level is tier 1.
-fn tier(input: &Input, pool: PoolId, level: Level) -> Option<i64> {
-    tiers(input, pool).position(|(other, _)| *other == level).map(|tier| tier as i64 + 1)
-}
-
 /// The PodGroup that sets a workload's gang size, queue and topology constraint.
 fn gang(input: &Input, workload: &Workload, shape: &PodShape) -> Option<Document> {
     let spec = gang_spec(input, workload, shape)?;
@@ -253,7 +207,11 @@ fn gang_spec(input: &Input, workload: &Workload, shape: &PodShape) -> Option<Pod
         priority_class_name: gang_priority(input.design(), workload).or_else(|| {
             input.design().cluster.priority_class(workload.priority_kind().unwrap_or("default"))
         }),
-        network_topology: if replicas.is_none() { network_topology(input, workload) } else { None },
+        network_topology: if replicas.is_none() {
+            network_topology(input.compilation.cluster(), workload)
+        } else {
+            None
+        },
         sub_group_policy: replicas.map(|policy| vec![policy]),
     })
 }
@@ -271,7 +229,7 @@ fn replica_gangs(input: &Input, workload: &Workload, shape: &PodShape) -> Option
         min_sub_groups: 1,
         label_selector: labelled("leaderworkerset.sigs.k8s.io/name", &workload.name),
         match_label_keys: vec![label],
-        network_topology: network_topology(input, workload),
+        network_topology: network_topology(input.compilation.cluster(), workload),
     })
 }
 

@@ -11,18 +11,9 @@ use serde_json::{Map, Value, json};
 use super::super::super::object::Document;
 use super::super::Input;
 use super::super::pods::file_config_map;
-use crate::language::design::{Design, Storage, Workload};
+use crate::language::design::{Design, Storage};
+use crate::plan::pods::storage::{DIRECT_CONFIGURATION, is_direct};
 use crate::support::base::compact::{IntoSet as _, Order as _};
-
-/// The name of the ConfigMap and of its pod volume.
-pub const CONFIGURATION: &str = "cufile";
-/// The mount path of the ConfigMap.
-pub const FOLDER: &str = "/etc/cufile";
-
-/// Whether a workload mounts a volume that uses GPUDirect Storage.
-pub fn used(design: &Design, workload: &Workload) -> bool {
-    workload.mounts.iter().any(|mount| design.storages[design.volumes[mount.volume].storage].gds)
-}
 
 fn content(design: &Design) -> Value {
     let mut drivers = Vec::from_iter(design.storages.iter().filter(|s| s.gds).map(Storage::driver));
@@ -47,12 +38,17 @@ pub(super) fn configurations(input: &Input) -> Vec<Document> {
 }
 
 fn namespaces(design: &Design) -> BTreeSet<&str> {
-    design.workloads.iter().filter(|w| used(design, w)).map(|w| w.namespace.as_str()).into_set()
+    design
+        .workloads
+        .iter()
+        .filter(|w| is_direct(design, w))
+        .map(|w| w.namespace.as_str())
+        .into_set()
 }
 
 fn configuration(input: &Input, storage: &Storage, namespace: &str, text: &str) -> Document {
     let map = file_config_map("cufile.json", text);
-    input.maker.namespaced((&storage.at, "gds"), namespace, CONFIGURATION, map).because(
+    input.maker.namespaced((&storage.at, "gds"), namespace, DIRECT_CONFIGURATION, map).because(
         "/data",
         "`allow_compat_mode` is off, so I/O without a direct path fails instead of silently \
         copying through CPU memory.",

@@ -10,6 +10,7 @@ use super::super::super::object::Document;
 use super::super::{Input, explain_first};
 use super::{static_class, storage_size};
 use crate::language::design::{HostId, LocalNvme, Provisioner, Storage};
+use crate::plan::pods::storage::access_mode;
 use crate::plan::topology::storage::mounted;
 
 /// The StorageClass for local disks.
@@ -63,7 +64,7 @@ fn volumes_of_host(
     host: HostId,
 ) -> Vec<Document> {
     let d = input.design();
-    let access = super::access_mode(d.static_access(storage));
+    let access = access_mode(d.static_access(storage));
     let host_name = &d.hosts[host].name;
     let disks = mounted(d, storage, nvme, host).into_iter().enumerate();
     disks

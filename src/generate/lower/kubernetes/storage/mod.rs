@@ -12,27 +12,17 @@ mod scratch;
 mod servers;
 mod snapshots;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use k8s_openapi::api::core::v1::{
-    PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements,
-};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec};
 use k8s_openapi::api::storage::v1::StorageClass;
-use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 
-use super::super::kinds::strings;
 use super::super::{Artifacts, object::Document};
 use super::Input;
 use crate::k8s::manifests::kinds;
-use crate::language::design::{Access, Design, Storage, StorageId, StorageKind, Volume, VolumeId};
-use crate::plan::nodes::resources::format_bytes;
+use crate::language::design::{Design, Storage, StorageId, StorageKind, Volume, VolumeId};
+use crate::plan::pods::storage::{claim, storage_size};
 use crate::support::base::compact::map_of;
-
-pub use direct::{
-    CONFIGURATION as DIRECT_CONFIGURATION, FOLDER as DIRECT_FOLDER, used as is_direct,
-};
-pub(crate) use scratch::scratch_class;
-pub use servers::directory;
 
 /// Generates `storage/`.
 pub fn lower(input: &Input, artifacts: &mut Artifacts) {
@@ -134,33 +124,6 @@ pub(in crate::generate::lower) fn namespaces(design: &Design, id: VolumeId) -> B
         .map(|w| w.namespace.as_str())
         .chain(design.volumes[id].namespaces.iter().map(String::as_str))
         .collect()
-}
-
-/// The PVC spec for a volume.
-pub fn claim(design: &Design, volume: &Volume) -> PersistentVolumeClaimSpec {
-    PersistentVolumeClaimSpec {
-        storage_class_name: Some(class_of(design, volume.storage, volume.part)),
-        access_modes: Some(strings([access_mode(volume.access)])),
-        resources: Some(VolumeResourceRequirements {
-            requests: Some(storage_size(volume.size.whole())),
-            ..Default::default()
-        }),
-        ..Default::default()
-    }
-}
-
-/// A `storage` resource list, used for PersistentVolume capacity and PVC requests.
-fn storage_size(bytes: i128) -> BTreeMap<String, Quantity> {
-    map_of([("storage".to_owned(), Quantity(format_bytes(bytes)))])
-}
-
-pub(crate) fn access_mode(access: Access) -> &'static str {
-    match access {
-        Access::ReadWriteMany => "ReadWriteMany",
-        Access::ReadOnlyMany => "ReadOnlyMany",
-        Access::ReadWriteOncePod => "ReadWriteOncePod",
-        Access::ReadWriteOnce => "ReadWriteOnce",
-    }
 }
 
 /// A PVC in each namespace that mounts the volume. Per-host volumes are claimed by each pod

@@ -3,7 +3,7 @@
 
 use super::super::Input;
 use crate::generate::lower::object::Document;
-use crate::language::design::{SCRATCH_SUFFIX, StorageId, Volume};
+use crate::language::design::StorageId;
 use crate::support::base::compact::{map_of, set_of};
 
 pub(super) fn classes(input: &Input) -> Vec<Document> {
@@ -20,27 +20,12 @@ pub(super) fn classes(input: &Input) -> Vec<Document> {
     by_name.into_values().collect()
 }
 
-/// The class in which a job claims a `per_host` volume, if its usual class would keep the data.
-pub(crate) fn scratch_class(input: &Input, volume: &Volume) -> Option<String> {
-    if !volume.per_host {
-        return None;
-    }
-    class(input, volume.storage, volume.part).map(|_| name(input, volume.storage, volume.part))
-}
-
-fn name(input: &Input, storage: StorageId, part: Option<usize>) -> String {
-    input.design().storages[storage].class(part) + SCRATCH_SUFFIX
-}
-
 fn class(input: &Input, id: StorageId, part: Option<usize>) -> Option<Document> {
     let storage = &input.design().storages[id];
+    let name = input.design().scratch_class(id, part)?;
     let mut class = super::classes(input, storage).into_iter().nth(part.unwrap_or(0))?;
-    let is_static = class.value["provisioner"] == super::static_class().provisioner;
-    if is_static || class.value["reclaimPolicy"] != "Retain" {
-        return None;
-    }
 
-    class.value["metadata"]["name"] = name(input, id, part).into();
+    class.value["metadata"]["name"] = name.into();
     class.value["reclaimPolicy"] = "Delete".into();
     class.reasons.retain(|(pointer, _)| pointer != "/reclaimPolicy");
     Some(

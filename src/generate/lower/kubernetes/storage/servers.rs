@@ -237,10 +237,3 @@ impl Source {
         }
     }
 }
-
-/// The `subPath` of a volume in a file system that is mounted whole. The kubelet creates it.
-pub fn directory<'a>(design: &Design, volume: &'a Volume) -> Option<&'a str> {
-    matches!(design.storages[volume.storage].kind, StorageKind::Lustre(_))
-        .then(|| volume.existing_directory().unwrap_or(&volume.name))
-        .filter(|directory| !directory.is_empty())
-}

@@ -3,13 +3,12 @@
 
 use k8s_openapi::api::core::v1::PodTemplateSpec;
 
-use super::super::Input;
-use super::template::Template;
 use crate::generate::Compilation;
 use crate::generate::lower::kinds::tolerations;
 use crate::generate::lower::object::Document;
 use crate::language::design::{MigStrategy, Origin, PoolId, Workload, WorkloadKind};
 use crate::plan::nodes::health_taint;
+use crate::plan::pods::Template;
 use crate::support::base::Quantity;
 
 /// A batch job in `pool` that requests one core and little memory. Tests add to these requests.
@@ -90,10 +89,10 @@ pub(crate) fn pod(
     c: &Compilation,
     workload: &Workload,
 ) -> Option<(PodTemplateSpec, Vec<Document>)> {
-    let (input, pool_id) = (&Input::new(c), workload.pool?);
+    let pool_id = workload.pool?;
     let shape =
         &crate::plan::nodes::pods::of_workload(&c.design, &c.nodes, workload).into_iter().next()?;
-    let template = Template::new(input, workload, workload, pool_id, shape);
+    let template = Template::new(c.cluster(), workload, workload, pool_id, shape);
     let mut pod = template.job_pod("batch", "test");
     // Tests must not preempt pods, and must not depend on a batch scheduler.
     (pod.priority_class_name, pod.scheduler_name, pod.service_account_name) = (None, None, None);

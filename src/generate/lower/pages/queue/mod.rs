@@ -10,13 +10,13 @@ use super::cluster::codes;
 use super::quotas;
 use crate::generate::Compilation;
 use crate::generate::lower::kubernetes::admission::{defaults, secrets};
-use crate::generate::lower::kubernetes::scheduling::TIME_LIMIT_LABEL;
 use crate::generate::lower::kubernetes::{Input, constraints};
 use crate::generate::lower::settings::Settings;
 use crate::generate::view::queues::{Allowance, QueueView, Scope};
 use crate::language::design::schedulers::Membership;
 use crate::language::design::{Addition, Queue, QueueId, Route, Scheduler, Workload, WorkloadKind};
 use crate::plan::nodes::resources::format_bytes;
+use crate::plan::pods::queues::TIME_LIMIT_LABEL;
 use crate::support::base::compact::set_of;
 use crate::support::base::names::list_of;
 

@@ -5,11 +5,11 @@ use serde_json::{Value, json};
 use crate::generate::lower::kubernetes::Input;
 use crate::generate::lower::kubernetes::admission::defaults;
 use crate::generate::lower::kubernetes::gpu::user_claims::UserClaim;
-use crate::generate::lower::kubernetes::scheduling::{QUEUE_LABEL, TIME_LIMIT_LABEL};
 use crate::language::design::{PodSecurity, PoolId, Queue, Scheduler};
 use crate::plan::nodes::resources::{format_bytes, gpus};
 use crate::plan::objects::kinds::tolerations;
 use crate::plan::objects::yaml;
+use crate::plan::pods::queues::{QUEUE_LABEL, TIME_LIMIT_LABEL};
 use crate::support::versions;
 
 /// A forgotten shell frees its GPU after this time, unless the queue's limit is shorter.

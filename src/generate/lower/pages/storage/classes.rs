@@ -1,7 +1,7 @@
 //! Names each StorageClass, and shows how to request it.
 
-use crate::generate::lower::kubernetes::storage::access_mode;
 use crate::generate::lower::settings::Settings;
+use crate::plan::pods::storage::access_mode;
 use crate::support::base::names::some_of;
 use std::fmt::Write as _;
 

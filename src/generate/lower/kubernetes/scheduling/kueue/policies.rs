@@ -10,7 +10,6 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelecto
 use serde_json::json;
 
 use super::super::priority_name;
-use super::{PRIORITY_LABEL, QUEUE_LABEL};
 use crate::generate::lower::kubernetes::Input;
 use crate::generate::lower::kubernetes::policy_objects::{mutating, validating};
 use crate::language::design::{Component, Controller};
@@ -18,6 +17,7 @@ use crate::plan::nodes::queues::quotas::default_priority;
 use crate::plan::nodes::resources::is_gpu;
 use crate::plan::objects::kinds::{labelled, strings};
 use crate::plan::objects::object::Document;
+use crate::plan::pods::queues::{PRIORITY_LABEL, QUEUE_LABEL};
 use crate::support::base::compact::set_of;
 use crate::support::versions::Feature;
 

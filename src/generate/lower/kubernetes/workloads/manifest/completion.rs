@@ -9,8 +9,6 @@ use serde_json::{Value, json};
 use crate::generate::lower::Artifacts;
 use crate::generate::lower::kinds::{KustomizePatch, PatchTarget};
 use crate::generate::lower::kubernetes::Input;
-use crate::generate::lower::kubernetes::workloads::pod::{Devices, Mounted};
-use crate::generate::lower::kubernetes::workloads::template::Template;
 use crate::generate::lower::kubernetes::workloads::{own_account, test_pod};
 use crate::generate::lower::object::Document;
 use crate::k8s::manifests::pods::requests_of;
@@ -20,6 +18,8 @@ use crate::language::design::{PoolId, Workload};
 use crate::plan::nodes::final_pod::{Account, FinalPod, GpuKind, Rails, Written};
 use crate::plan::nodes::privileges::IPC_LOCK;
 use crate::plan::nodes::{PodShape, pods, resources};
+use crate::plan::pods::Template;
+use crate::plan::pods::template::{Devices, Mounted};
 use crate::support::base::Diagnostic;
 use crate::support::base::compact::set_of;
 use crate::support::base::names::list_of;
@@ -228,7 +228,7 @@ impl Completion<'_> {
             ..test_pod::workload(c, id, &self.object.home, &name)
         };
         let Some(shape) = pods::of_workload(&c.design, &c.nodes, &twin).pop() else { return };
-        let template = Template::new(input, declared, &twin, id, &shape);
+        let template = Template::new(c.cluster(), declared, &twin, id, &shape);
         let devices = template.devices_beside_own(written.has_other_claims());
 
         let mut requests = pod.added.clone();

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use serde_json::{Map, Value, json};
 
 use crate::generate::lower::kinds::StringMap;
-use crate::generate::lower::kubernetes::{Input, scheduling};
+use crate::generate::lower::kubernetes::Input;
 use crate::generate::lower::{Artifacts, FolderSettings};
 use crate::k8s::manifests::kustomize::KUSTOMIZATIONS;
 use crate::k8s::manifests::writers::Writers;
@@ -24,6 +24,7 @@ use crate::plan::nodes::admission::is_placed;
 use crate::plan::nodes::queues::quotas::default_priority;
 use crate::plan::nodes::queues::requests::priority;
 use crate::plan::nodes::runtime::{lacked_class, stated_class};
+use crate::plan::pods::queues;
 use crate::support::base::bundle_path::has_manifest_extension;
 use editor::{Editor, Mapping, Spelled};
 
@@ -111,11 +112,11 @@ fn add_queue_labels(
         return;
     }
 
-    let mut labels = vec![(scheduling::QUEUE_LABEL, queue.name.clone())];
+    let mut labels = vec![(queues::QUEUE_LABEL, queue.name.clone())];
     // Kueue refuses a new priority label on a running object, so it is added only if needed.
     if workload.priority != 0 || queue.priority != default_priority(design) {
-        let name = scheduling::priority_name(priority(design, workload));
-        labels.push((scheduling::PRIORITY_LABEL, name));
+        let name = queues::priority_name(priority(design, workload));
+        labels.push((queues::PRIORITY_LABEL, name));
     }
 
     let Some(node) = metadata.node.get("labels").filter(|stated| !stated.pairs().is_empty()) else {

@@ -13,11 +13,11 @@ use k8s_openapi::api::batch::v1::{
 };
 use k8s_openapi::api::core::v1::{Container, EnvVar};
 
-use super::super::super::kinds::env_var;
-use super::super::super::kinds::kubeflow::{ReplicaSpec, RunPolicy};
-use super::super::super::object::Document;
-use super::template::Template;
 use crate::language::design::TrainingForm;
+use crate::plan::objects::kinds::env_var;
+use crate::plan::objects::kinds::kubeflow::{ReplicaSpec, RunPolicy};
+use crate::plan::objects::object::Document;
+use crate::plan::pods::Template;
 
 /// The rendezvous port of a training job.
 pub const RENDEZVOUS_PORT: i32 = 29500;
@@ -35,7 +35,7 @@ pub(super) fn lower(template: &Template, form: TrainingForm) -> Vec<Document> {
 }
 
 /// The rendezvous variables, unless the job's operator provides them.
-pub(super) fn rendezvous(template: &Template, form: TrainingForm) -> Vec<EnvVar> {
+pub fn rendezvous(template: &Template, form: TrainingForm) -> Vec<EnvVar> {
     match form {
         TrainingForm::Jobset => jobset::rendezvous(template),
         TrainingForm::Trainjob => trainjob::rendezvous(template),

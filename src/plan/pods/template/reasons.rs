@@ -1,9 +1,9 @@
 //! YAML comments that explain the fields of a pod template.
 
-use super::super::super::super::object::Document;
-use super::super::collectives;
-use super::super::template::Template;
+use super::Template;
+use super::collectives;
 use crate::language::design::Addition;
+use crate::plan::objects::object::Document;
 
 impl Template<'_> {
     /// Adds comments and source locations to the pod template at the JSON pointer `template`.

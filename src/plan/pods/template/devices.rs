@@ -4,18 +4,19 @@ use k8s_openapi::api::core::v1::{EnvVar, Volume, VolumeMount};
 use serde_json::{Value, json};
 
 use super::Template;
+use super::collectives;
 use super::volumes::{memory, shared_memory};
-use crate::generate::lower::kinds::{StringMap, env_var, string_map};
-use crate::generate::lower::kubernetes::gpu::{Claims, claims};
-use crate::generate::lower::kubernetes::pods::{host_path_volume, mount};
-use crate::generate::lower::kubernetes::rdma::{
-    attached_ports, attachment, attachments, gke, workload_address,
-};
-use crate::generate::lower::kubernetes::workloads::collectives;
 use crate::language::design::{Ipam, NetworkId, WorkloadId};
 use crate::plan::nodes::rack_nvlink::RackNvlink;
 use crate::plan::nodes::resources::RailPort;
+use crate::plan::objects::kinds::containers::{host_path_volume, mount};
+use crate::plan::objects::kinds::{StringMap, env_var, string_map};
 use crate::plan::objects::object::Document;
+use crate::plan::pods::claims::{Claims, claims};
+use crate::plan::pods::rails::{
+    GKE_PLUGIN_HOST_PATH, GKE_PLUGIN_MOUNT_PATH, attached_ports, attachment, attachments,
+    workload_address,
+};
 use crate::plan::simulate::fabric_variables::without_rack_nvlink;
 
 /// The Multus annotation that lists a pod's secondary networks.
@@ -58,7 +59,7 @@ impl Mounted {
 impl Template<'_> {
     pub fn devices(&self) -> &Devices {
         self.devices
-            .get_or_init(|| self.devices_with(claims(self.input, self.in_bundle, self.pool)))
+            .get_or_init(|| self.devices_with(claims(self.cluster, self.in_bundle, self.pool)))
     }
 
     /// The devices for a pod that already has its GPUs. `has_claims` says that it claims more.
@@ -66,7 +67,7 @@ impl Template<'_> {
         if has_claims {
             return self.devices_with(Claims::default());
         }
-        self.devices_with(Claims::beside_gpus(self.input, self.in_bundle, self.pool))
+        self.devices_with(Claims::beside_gpus(self.cluster, self.in_bundle, self.pool))
     }
 
     fn devices_with(&self, mut claims: Claims) -> Devices {
@@ -137,21 +138,17 @@ impl Template<'_> {
         if has_static_ips {
             self.with_addresses(&ports)
         } else {
-            Some(attachments(self.input.compilation, self.pool, &ports))
+            Some(attachments(self.cluster, self.pool, &ports))
                 .filter(|networks| !networks.is_empty())
         }
     }
 
     fn attached_ports(&self) -> Vec<RailPort> {
-        if self.workload.rdma {
-            attached_ports(self.input.compilation, self.pool)
-        } else {
-            Vec::new()
-        }
+        if self.workload.rdma { attached_ports(self.cluster, self.pool) } else { Vec::new() }
     }
 
     fn with_addresses(&self, ports: &[RailPort]) -> Option<String> {
-        let workloads = &self.input.design().workloads;
+        let workloads = &self.cluster.design.workloads;
         let id = workloads.position(|w| std::ptr::eq(w, self.declared))?;
         let entries = ports.iter().map(|port| self.with_address(id, port));
         Some(Value::from_iter(entries).to_string())
@@ -159,18 +156,18 @@ impl Template<'_> {
 
     /// The network of a port, if it uses static IPAM.
     fn static_network(&self, port: &RailPort) -> Option<NetworkId> {
-        let d = self.input.design();
+        let d = self.cluster.design;
         port.network(d).filter(|network| d.networks[*network].ipam == Ipam::Static)
     }
 
     /// The Multus entry for a port, with the pod's static IP address if it has one.
     fn with_address(&self, workload: WorkloadId, port: &RailPort) -> Value {
-        let d = self.input.design();
-        let network = attachment(self.input.compilation, self.pool, port);
+        let d = self.cluster.design;
+        let network = attachment(self.cluster, self.pool, port);
         let namespace = network.namespace.as_ref().unwrap_or(&self.workload.namespace);
         let mut entry = json!({ "namespace": namespace, "name": network.name });
         if let Some(network) = self.static_network(port)
-            && let Some(address) = workload_address(self.input.compilation, workload, network)
+            && let Some(address) = workload_address(self.cluster, workload, network)
         {
             let range = &d.networks[network].cidr;
             entry["ips"] = json!([format!("{address}/{}", range.prefix_len())]);
@@ -180,5 +177,5 @@ impl Template<'_> {
 }
 
 fn gke_plugin() -> Mounted {
-    Mounted::read_only(host_path_volume("gib", gke::PLUGIN_HOST_PATH, None), gke::PLUGIN_MOUNT_PATH)
+    Mounted::read_only(host_path_volume("gib", GKE_PLUGIN_HOST_PATH, None), GKE_PLUGIN_MOUNT_PATH)
 }

@@ -1,21 +1,43 @@
-//! The inputs for building a workload's pods, including their RDMA ports.
+//! The pod template that all controllers share.
+
+mod collectives;
+mod container;
+mod data;
+mod devices;
+mod picked;
+mod reasons;
+mod spec;
+mod topology_file;
+mod transfer;
+mod volumes;
 
 use std::cell::OnceCell;
 
-use super::super::rdma::ports_of;
-use super::super::storage;
-use super::Input;
-use super::pod::Devices;
+pub(super) use container::hide_gpus;
+pub(crate) use devices::{Devices, Mounted};
+pub(super) use spec::preferred;
+
+use super::rails::ports_of;
+use super::{Cluster, storage};
 use crate::language::design::{Addition, Pool, PoolId, Rdma, Workload};
 use crate::plan::nodes::PodShape;
 use crate::plan::nodes::final_pod::{FinalPod, Rails};
+use crate::plan::nodes::placement::packing::Packed;
 use crate::plan::nodes::rack_nvlink::RackNvlink;
 use crate::plan::nodes::resources::RailPort;
 
-/// The inputs for building the pod template of a workload or role.
+/// What placement has found for a server. It changes no request, and no host that admits a pod.
+#[derive(Clone, Copy, Default)]
+pub struct Room {
+    /// Set if the replicas share hosts with other small servers.
+    pub packed: Option<Packed>,
+    /// Why a rollout cannot start a new pod beside the old ones.
+    pub obstacle_to_surge: Option<&'static str>,
+}
+
+/// Builds the pod template of a workload or role.
 pub struct Template<'a> {
-    /// The compilation and the object builder.
-    pub input: &'a Input<'a>,
+    pub cluster: Cluster<'a>,
     pub workload: &'a Workload,
     /// It differs from `workload` only for a run of `aic job`, which has its own name, but keeps
     /// the label and the shared objects of the bundle.
@@ -25,31 +47,44 @@ pub struct Template<'a> {
     pub pool_id: PoolId,
     pub pool: &'a Pool,
     pub shape: &'a PodShape,
+    pub room: Room,
     pub(super) described: FinalPod,
-    pub(super) devices: OnceCell<Devices>,
+    devices: OnceCell<Devices>,
 }
 
 impl<'a> Template<'a> {
     /// `workload` is a part of `declared`.
-    pub(super) fn new(
-        input: &'a Input<'a>,
+    pub fn new(
+        cluster: Cluster<'a>,
         declared: &'a Workload,
         workload: &'a Workload,
         pool_id: PoolId,
         shape: &'a PodShape,
     ) -> Self {
-        let pool = &input.design().pools[pool_id];
-        let described = FinalPod::generated(input.design(), pool_id, workload, shape);
+        let pool = &cluster.design.pools[pool_id];
+        let described = FinalPod::generated(cluster.design, pool_id, workload, shape);
         let (in_bundle, devices) = (workload, OnceCell::new());
-        Self { input, workload, in_bundle, declared, pool_id, pool, shape, described, devices }
+        let room = Room::default();
+        Self {
+            cluster,
+            workload,
+            in_bundle,
+            declared,
+            pool_id,
+            pool,
+            shape,
+            room,
+            described,
+            devices,
+        }
     }
 
     pub(super) fn adds(&self, addition: Addition) -> bool {
-        self.input.design().adds(addition)
+        self.cluster.design.adds(addition)
     }
 
     /// Whether the bundle creates a ServiceAccount for the pods.
-    pub(super) fn has_own_account(&self) -> bool {
+    pub fn has_own_account(&self) -> bool {
         self.workload.service_account.is_none() && self.described.account.name().is_some()
     }
 
@@ -60,12 +95,12 @@ impl<'a> Template<'a> {
 
     pub(super) fn rack_nvlink(&self) -> RackNvlink {
         let gpus = self.described.gpus.count as i64;
-        RackNvlink::of(self.input.design(), self.pool, self.workload.nodes, gpus)
+        RackNvlink::of(self.cluster.design, self.pool, self.workload.nodes, gpus)
     }
 
     /// The pool's RDMA ports, in rail order.
     pub(super) fn ports(&self) -> Vec<RailPort> {
-        ports_of(self.input.design(), self.pool)
+        ports_of(self.cluster.design, self.pool)
     }
 
     /// Whether the workload sets `variable` in `env`.
@@ -75,7 +110,7 @@ impl<'a> Template<'a> {
 
     /// Whether the pod uses GPUDirect Storage.
     pub(super) fn uses_gds(&self) -> bool {
-        storage::is_direct(self.input.design(), self.workload)
+        storage::is_direct(self.cluster.design, self.workload)
     }
 
     /// Whether the pod uses the GKE RDMA networks, one per rail.

@@ -3,22 +3,22 @@
 
 use k8s_openapi::api::core::v1::{Container, PodTemplateSpec};
 
-use super::super::super::super::kinds::ray::{
-    HeadGroup, RayClusterSpec, RayJob, RayJobSpec, WorkerGroup,
-};
-use super::super::super::super::object::Document;
-use super::super::super::scheduling;
-use super::super::pod_blocks::merged_container;
-use super::super::template::Template;
 use crate::plan::flows::selects_by_name;
 use crate::plan::objects::kinds::StringMap;
+use crate::plan::objects::kinds::ray::{
+    HeadGroup, RayClusterSpec, RayJob, RayJobSpec, WorkerGroup,
+};
+use crate::plan::objects::object::Document;
+use crate::plan::pods::Template;
+use crate::plan::pods::blocks::merged_container;
+use crate::plan::pods::queues;
 
 /// Builds the RayJob for a training workload.
 pub(super) fn lower(template: &Template) -> Document {
     let w = template.workload;
     let job =
-        template.input.workload_object(w, RayJob { spec: spec(template), ..Default::default() });
-    let job = scheduling::with_queue_labels(template.input, w, job)
+        template.cluster.workload_object(w, RayJob { spec: spec(template), ..Default::default() });
+    let job = queues::with_queue_labels(template.cluster, w, job)
         .from("/spec/entrypoint", w.at.set("command"))
         .from("/spec/backoffLimit", w.at.set("restarts"));
     template.explain(explain(job), "/spec/rayClusterSpec/headGroupSpec/template")
@@ -110,7 +110,7 @@ fn expansion(container: &Container, name: &str) -> Option<String> {
 }
 
 fn head(template: &Template) -> PodTemplateSpec {
-    let design = template.input.design();
+    let design = template.cluster.design;
     let mut head = pod(template, "head", "ray-head");
 
     // The Service NAME-head-svc selects the value that KubeRay gives this label.

@@ -2,9 +2,9 @@
 
 use k8s_openapi::api::core::v1::EnvVar;
 
-use super::super::super::kinds::env_var;
-use super::template::Template;
+use super::Template;
 use crate::language::design::{GpuVendor, KvNetwork, KvTransfer, Rdma};
+use crate::plan::objects::kinds::env_var;
 
 /// The variables that set a pod's transfer role, its peer's DNS name and the allowed UCX
 /// transports.
@@ -31,7 +31,7 @@ fn variables(template: &Template) -> Option<[EnvVar; 3]> {
 /// Without an RDMA device, UCX fails instead of silently falling back to TCP. Source: openucx/ucx
 /// 1.22.0, ucp_context.c.
 fn transports(template: &Template, network: KvNetwork) -> String {
-    let (design, pool) = (template.input.design(), template.pool);
+    let (design, pool) = (template.cluster.design, template.pool);
 
     let between_hosts = match (network, pool.rdma.as_ref().map(|rdma| rdma.mode)) {
         (KvNetwork::Tcp, _) => "tcp",

@@ -3,15 +3,15 @@
 use k8s_openapi::api::batch::v1::{JobSpec, JobTemplateSpec};
 use k8s_openapi::api::core::v1::EnvVar;
 
-use super::super::super::super::kinds::jobset::{
-    FailurePolicy, FailureRule, JobSet, JobSetSpec, Network, ReplicatedJob, SuccessPolicy,
-};
-use super::super::super::super::kinds::{env_from_field, int};
-use super::super::super::super::object::Document;
-use super::super::super::scheduling;
-use super::super::template::Template;
 use super::{on_eviction, torchrun};
 use crate::language::design::{Scheduler, Workload};
+use crate::plan::objects::kinds::jobset::{
+    FailurePolicy, FailureRule, JobSet, JobSetSpec, Network, ReplicatedJob, SuccessPolicy,
+};
+use crate::plan::objects::kinds::{env_from_field, int};
+use crate::plan::objects::object::Document;
+use crate::plan::pods::Template;
+use crate::plan::pods::queues;
 
 pub(super) const WORKER: &str = "worker";
 
@@ -45,7 +45,7 @@ fn network(workload: &Workload) -> Network {
 }
 
 fn failure_policy(template: &Template, job_name: &'static str) -> FailurePolicy {
-    let runs_once = template.input.design().runs_once(template.workload);
+    let runs_once = template.cluster.design.runs_once(template.workload);
     FailurePolicy {
         max_restarts: template.workload.restarts,
         restart_strategy: "BlockingRecreate",
@@ -110,15 +110,15 @@ pub(super) fn explain(template: &Template, document: Document, at: &str) -> Docu
 /// Builds the JobSet. It omits `suspend`, which Kueue's webhook sets. Reapplying `suspend: true`
 /// would stop a running job.
 pub(super) fn lower(template: &Template) -> Document {
-    let (input, w) = (template.input, template.workload);
+    let (cluster, w) = (template.cluster, template.workload);
     let spec = gang(template, WORKER, WORKER);
-    let jobset = input.workload_object(w, JobSet { spec, ..Default::default() });
-    let jobset = scheduling::with_queue_labels(input, w, explain_absent_suspend(template, jobset));
+    let jobset = cluster.workload_object(w, JobSet { spec, ..Default::default() });
+    let jobset = queues::with_queue_labels(cluster, w, explain_absent_suspend(template, jobset));
     explain(template, jobset, "/spec")
 }
 
 fn explain_absent_suspend(template: &Template, jobset: Document) -> Document {
-    if template.input.design().cluster.scheduler != Scheduler::Kueue {
+    if template.cluster.design.cluster.scheduler != Scheduler::Kueue {
         return jobset;
     }
     jobset.because(

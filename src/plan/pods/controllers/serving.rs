@@ -1,32 +1,30 @@
-//! Generates controllers and Services for long-running inference and service workloads.
+//! Builds the controllers of long-running inference and service workloads.
 
 use k8s_openapi::api::apps::v1::{
     Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment, StatefulSet,
     StatefulSetSpec,
 };
 use k8s_openapi::api::core::v1::{
-    Container, PodAffinityTerm, PodAntiAffinity, PodSpec, PodTemplateSpec, Service, ServicePort,
-    ServiceSpec, TopologySpreadConstraint, WeightedPodAffinityTerm,
+    Container, PodAffinityTerm, PodAntiAffinity, PodSpec, PodTemplateSpec,
+    TopologySpreadConstraint, WeightedPodAffinityTerm,
 };
-use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
-use super::super::super::kinds::leader_worker_set::{
+use crate::k8s::manifests::writers::{Fence, Writers};
+use crate::language::design::{Addition, Autoscale, Level, Workload};
+use crate::plan::nodes::levels;
+use crate::plan::nodes::placement::packing::Packed;
+use crate::plan::objects::kinds::leader_worker_set::{
     LeaderWorkerSet, LeaderWorkerSetSpec, LeaderWorkerTemplate, NetworkConfig, RollingUpdate,
     RolloutStrategy,
 };
-use super::super::super::kinds::{StringMap, int, labelled, non_empty, string_map, strings};
-use super::super::super::object::Document;
-use super::Input;
-use super::template::Template;
-use crate::k8s::manifests::writers::{Fence, Writers};
-use crate::language::design::Protocol;
-use crate::language::design::{Addition, Autoscale, Level, ServedPort, Workload};
-use crate::plan::nodes::levels;
-use crate::plan::nodes::placement::packing::Packed;
+use crate::plan::objects::kinds::{StringMap, int, labelled, non_empty, string_map, strings};
+use crate::plan::objects::object::Document;
+use crate::plan::pods::Template;
+use crate::plan::pods::template::preferred;
 
-const NAME: &str = "app.kubernetes.io/name";
+pub const NAME: &str = "app.kubernetes.io/name";
 const HOSTNAME: &str = "kubernetes.io/hostname";
 
 /// The replica count, or `None` if an autoscaler sets it.
@@ -39,7 +37,7 @@ fn replicas_at(w: &Workload, limit: fn(&Autoscale) -> i64) -> i64 {
     w.autoscale().iter().map(limit).fold(w.replicas, i64::max)
 }
 
-fn fewest_replicas(w: &Workload) -> i64 {
+pub fn fewest_replicas(w: &Workload) -> i64 {
     replicas_at(w, |scale| scale.min)
 }
 
@@ -47,7 +45,7 @@ fn most_replicas(template: &Template) -> i64 {
     replicas_at(template.workload, |scale| scale.max)
 }
 
-fn max_unavailable(w: &Workload) -> i64 {
+pub fn max_unavailable(w: &Workload) -> i64 {
     w.served().map_or(1, |served| served.max_unavailable)
 }
 
@@ -56,8 +54,8 @@ fn pods(template: &Template) -> PodTemplateSpec {
     let mut pod = template.pod("service", template.container(&template.workload.name));
     pod.topology_spread_constraints = spread(template);
 
-    let c = template.input.compilation;
-    let writers = Writers { design: &c.design, manifests: &c.manifests };
+    let c = template.cluster;
+    let writers = Writers { design: c.design, manifests: c.manifests };
     let fences = writers.fences_of_workload(template.workload);
     if !fences.is_empty() {
         pod.affinity.get_or_insert_default().pod_anti_affinity = Some(PodAntiAffinity {
@@ -69,7 +67,7 @@ fn pods(template: &Template) -> PodTemplateSpec {
     }
 
     let mut labels = Vec::from_iter(fences.into_iter().map(|fence| (fence.key, fence.value)));
-    if let Some(packed) = packed(template) {
+    if let Some(packed) = template.room.packed {
         labels.push((join_other_servers(template, packed, &mut pod), "true".into()));
     }
 
@@ -80,9 +78,9 @@ fn pods(template: &Template) -> PodTemplateSpec {
 
 /// Adds the affinity of a packed server, and returns the label that it selects.
 fn join_other_servers(template: &Template, packed: Packed, pod: &mut PodSpec) -> String {
-    let label = format!("{}/shares-hosts", template.input.design().cluster.label_domain);
+    let label = format!("{}/shares-hosts", template.cluster.design.cluster.label_domain);
     let affinity = pod.affinity.get_or_insert_default();
-    let mut servers = super::pod::preferred(PodAffinityTerm {
+    let mut servers = preferred(PodAffinityTerm {
         topology_key: HOSTNAME.into(),
         label_selector: Some(labelled(&label, "true")),
         namespace_selector: Some(LabelSelector::default()),
@@ -115,39 +113,19 @@ fn other_host(template: &Template) -> WeightedPodAffinityTerm {
     WeightedPodAffinityTerm { weight: 100, pod_affinity_term }
 }
 
-fn packed(template: &Template) -> Option<Packed> {
-    template.input.compilation.nodes.packed(&template.shape.name)
-}
-
-/// Why a rollout cannot start a new pod beside the old ones.
-fn obstacle_to_surge(template: &Template) -> Option<&'static str> {
-    let (design, nodes) = (template.input.design(), &template.input.compilation.nodes);
-    let (shape, queue) = (template.shape, template.workload.queue);
-
-    if !nodes.has_room_beside(shape, 0) || !nodes.admits_surge(design, shape) {
-        Some("The nodes are full")
-    } else if queue.is_some_and(|queue| !nodes.has_quota(queue, template.pool_id, shape)) {
-        Some("The queue is full")
-    } else if !nodes.has_room_beside(shape, nodes.unused_quota(design, template.pool_id, queue)) {
-        Some("The jobs of a queue can take all free GPUs")
-    } else {
-        None
-    }
-}
-
 /// Builds the Deployment for a serving workload.
 pub fn deployment(template: &Template) -> Document {
     let w = template.workload;
-    let obstacle = obstacle_to_surge(template);
+    let obstacle = template.room.obstacle_to_surge;
     let spec = Some(deployment_spec(template, obstacle.is_some()));
-    let object = template.input.workload_object(w, Deployment { spec, ..Default::default() });
+    let object = template.cluster.workload_object(w, Deployment { spec, ..Default::default() });
     template.explain(explain_deployment(object, template, obstacle), "/spec/template")
 }
 
 fn deployment_spec(template: &Template, full: bool) -> DeploymentSpec {
     let w = template.workload;
     // A new pod can have to wait for the GPU of one that finishes its responses.
-    let waiting = template.input.design().grace_for_responses(w).unwrap_or(0) as i32;
+    let waiting = template.cluster.design.grace_for_responses(w).unwrap_or(0) as i32;
     DeploymentSpec {
         replicas: replicas(w).map(int),
         progress_deadline_seconds: Some(
@@ -163,7 +141,7 @@ fn deployment_spec(template: &Template, full: bool) -> DeploymentSpec {
 fn strategy(template: &Template, full: bool) -> DeploymentStrategy {
     // Two pods cannot share a static IP address or a ReadWriteOnce volume.
     let mut volumes =
-        template.workload.mounts.iter().map(|mount| &template.input.design().volumes[mount.volume]);
+        template.workload.mounts.iter().map(|mount| &template.cluster.design.volumes[mount.volume]);
     if template.workload.interface.is_some()
         || volumes.any(|volume| volume.access == crate::language::design::Access::ReadWriteOnce)
     {
@@ -211,7 +189,7 @@ fn explain_deployment(
             "/spec/progressDeadlineSeconds",
             "Allows time to pull an image of tens of gigabytes and to load the model.",
         );
-    if template.input.design().is_single_writer(w) {
+    if template.cluster.design.is_single_writer(w) {
         document = document.because(
             "/spec/template/spec/affinity/podAntiAffinity",
             "A new pod waits until the old one is gone, so that its volume has one writer.",
@@ -223,7 +201,7 @@ fn explain_deployment(
             format!("{obstacle}, so an old pod must stop before a new pod can start."),
         );
     }
-    if let Some(packed) = packed(template) {
+    if let Some(packed) = template.room.packed {
         return explain_packing(document, template, packed);
     }
 
@@ -235,7 +213,7 @@ fn explain_deployment(
 }
 
 fn explain_packing(deployment: Document, template: &Template, packed: Packed) -> Document {
-    let larger = packed.reason.describe(template.input.design());
+    let larger = packed.reason.describe(template.cluster.design);
     let limit = match packed.limit < packed.room && !packed.prefers_own_host() {
         true => "Keeps the replicas on two hosts. Some wait if only one host has room.",
         false => "Turns off the scheduler's own spread. A host cannot hold more replicas.",
@@ -258,7 +236,7 @@ fn explain_packing(deployment: Document, template: &Template, packed: Packed) ->
 pub fn stateful_set(template: &Template) -> Document {
     let w = template.workload;
     let object = StatefulSet { spec: Some(set_spec(template)), ..Default::default() };
-    let set = template.input.workload_object(w, object);
+    let set = template.cluster.workload_object(w, object);
     let set = set.label(NAME, &w.name).from("/spec/replicas", w.at.set("replicas"));
     template.explain(explain_set(set), "/spec/template")
 }
@@ -300,7 +278,7 @@ pub fn leader_worker_set(template: &Template) -> Document {
         leader_worker_template: group(template),
     };
     let groups = template
-        .input
+        .cluster
         .workload_object(w, LeaderWorkerSet { spec, ..Default::default() })
         .label(NAME, &w.name)
         .from("/spec/replicas", w.at.set("replicas"))
@@ -372,7 +350,7 @@ fn without_serving(container: Container) -> Container {
 /// Spreads the replicas, unless they share hosts with other servers.
 fn spread(template: &Template) -> Option<Vec<TopologySpreadConstraint>> {
     let w = template.workload;
-    let design = template.input.design();
+    let design = template.cluster.design;
 
     // Spreading would conflict with a gang scheduler, which places pods close together.
     if design.is_gang_scheduled(w) {
@@ -380,7 +358,7 @@ fn spread(template: &Template) -> Option<Vec<TopologySpreadConstraint>> {
     }
 
     // Even a limit that is never reached turns off the default spread of kube-scheduler.
-    if let Some(packed) = packed(template) {
+    if let Some(packed) = template.room.packed {
         let limit = if packed.prefers_own_host() { packed.room } else { packed.limit };
         let constraint = spread_constraint(template, HOSTNAME.into(), true);
         return Some(vec![TopologySpreadConstraint { max_skew: int(limit as i64), ..constraint }]);
@@ -392,7 +370,7 @@ fn spread(template: &Template) -> Option<Vec<TopologySpreadConstraint>> {
 
     let hosts = spread_constraint(template, HOSTNAME.into(), w.place.spread == Some(Level::Host));
     let wider = wider_spread(template).map(|(level, strictly)| {
-        spread_constraint(template, levels::key(template.input.design(), level), strictly)
+        spread_constraint(template, levels::key(template.cluster.design, level), strictly)
     });
     Some(std::iter::once(hosts).chain(wider).collect())
 }
@@ -403,7 +381,7 @@ fn wider_spread(template: &Template) -> Option<(Level, bool)> {
     if let Some(level) = template.workload.place.spread {
         return (level != Level::Host).then_some((level, true));
     }
-    let levels = &template.input.compilation.nodes.levels[template.pool_id];
+    let levels = &template.cluster.nodes.levels[template.pool_id];
     levels.iter().any(|(level, _)| *level == Level::Rack).then_some((Level::Rack, false))
 }
 
@@ -428,80 +406,11 @@ fn spread_constraint(template: &Template, key: String, strictly: bool) -> Topolo
     }
 }
 
-/// The Service for the declared ports, or a headless Service for a role without ports.
-pub fn service(template: &Template) -> Option<Document> {
-    let w = template.workload;
-    let Some(first) = w.ports().first() else {
-        // The LeaderWorkerSet controller creates a headless Service with this name.
-        return (!template.declared.roles().is_empty() && w.nodes == 1).then(|| headless(template));
-    };
-    let field = format!("port.{}", first.name);
-    let origin = (&w.at, field.as_str());
-    let object = Service { spec: Some(service_spec(w)), ..Default::default() };
-    let service = template.input.maker.namespaced(origin, &w.namespace, &w.service_name(), object);
-    Some(service.label(NAME, &w.name))
-}
-
-fn service_spec(w: &Workload) -> ServiceSpec {
-    ServiceSpec {
-        selector: Some(serving_labels(w)),
-        ports: Some(w.ports().iter().map(service_port).collect()),
-        ..Default::default()
-    }
-}
-
 /// The labels of the pods that serve requests. In a multi-node group, they match only the leader.
-fn serving_labels(w: &Workload) -> StringMap {
+pub fn serving_labels(w: &Workload) -> StringMap {
     let mut labels = string_map([(NAME, &w.name)]);
     if w.nodes > 1 {
         labels.insert(WORKER_INDEX.into(), "0".into());
     }
     labels
-}
-
-fn service_port(port: &ServedPort) -> ServicePort {
-    ServicePort {
-        name: Some(port.name.clone()),
-        port: int(port.number),
-        app_protocol: (port.protocol == Protocol::Grpc).then(|| "kubernetes.io/h2c".into()),
-        target_port: Some(IntOrString::String(port.name.clone())),
-        ..Default::default()
-    }
-}
-
-fn headless(template: &Template) -> Document {
-    let w = template.workload;
-    let spec = ServiceSpec {
-        cluster_ip: Some("None".into()),
-        selector: Some(string_map([(NAME, &w.name)])),
-        ..Default::default()
-    };
-    template
-        .input
-        .workload_object(w, Service { spec: Some(spec), ..Default::default() })
-        .label(NAME, &w.name)
-        .because(
-            "/spec/clusterIP",
-            "The other roles use this headless Service to discover these pods.",
-        )
-}
-
-/// Limits how many replicas a drain can evict at a time. A single replica gets no
-/// PodDisruptionBudget, because it would only block drains.
-pub fn disruption_budget(input: &Input, w: &Workload) -> Option<Document> {
-    let is_wanted = w.at.set("disruption").is_some() || input.design().adds(Addition::Availability);
-    if fewest_replicas(w) < 2 || !is_wanted {
-        return None;
-    }
-    let spec = PodDisruptionBudgetSpec {
-        max_unavailable: Some(IntOrString::Int(int(max_unavailable(w)))),
-        unhealthy_pod_eviction_policy: Some("AlwaysAllow".into()),
-        selector: Some(labelled(NAME, &w.name)),
-        ..Default::default()
-    };
-    let budget = PodDisruptionBudget { spec: Some(spec), ..Default::default() };
-    Some(input.workload_object(w, budget).because(
-        "/spec/unhealthyPodEvictionPolicy",
-        "Prevents a replica that is not ready from blocking a drain.",
-    ))
 }

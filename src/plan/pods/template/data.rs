@@ -121,7 +121,7 @@ impl Template<'_> {
         let binary = workload.binary_files.iter();
         let binary =
             binary.map(|(n, bytes)| (file_key(*n), k8s_openapi::ByteString(bytes.clone())));
-        Some(self.input.maker.namespaced(
+        Some(self.cluster.maker().namespaced(
             (&workload.at, "files"),
             &workload.namespace,
             &self.files_name()?,

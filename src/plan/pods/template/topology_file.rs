@@ -4,17 +4,17 @@ use k8s_openapi::api::core::v1::{ConfigMap, ConfigMapVolumeSource, EnvVar, Volum
 
 use super::Template;
 use super::devices::Mounted;
-use crate::generate::lower::kinds::{env_var, string_map};
-use crate::generate::lower::network::nccl::{Addresses, with_addresses};
 use crate::language::design::Distribution;
+use crate::plan::objects::kinds::{env_var, string_map};
 use crate::plan::objects::object::Document;
+use crate::plan::topology::nccl::{Addresses, with_addresses};
 use crate::support::versions::clouds::azure_pci_domains;
 
 const DIRECTORY: &str = "/etc/nccl-topology";
 
 impl Template<'_> {
     fn topology_file(&self) -> Option<String> {
-        let design = self.input.design();
+        let design = self.cluster.design;
         let is_wanted = design.cluster.distribution == Distribution::Aks
             && self.uses_rdma()
             && !self.sets_env("NCCL_TOPO_FILE");
@@ -27,7 +27,7 @@ impl Template<'_> {
             return None;
         }
 
-        let graph = self.input.compilation.topology.graph(system)?;
+        let graph = self.cluster.topology.graph(system)?;
         let [gpus, nics] = azure_pci_domains(system.instance_type.as_ref()?)?;
         let rails = self.ports().into_iter().map(|rail| rail.port.device);
 
@@ -55,7 +55,7 @@ impl Template<'_> {
 
     pub(super) fn topology_config_map(&self) -> Option<Document> {
         let data = Some(string_map([("topo.xml", self.topology_file()?)]));
-        Some(self.input.maker.namespaced(
+        Some(self.cluster.maker().namespaced(
             (&self.workload.at, "rdma"),
             &self.workload.namespace,
             &self.topology_name(),

@@ -3,14 +3,14 @@
 use k8s_openapi::api::core::v1::{Container, EnvVar, ResourceRequirements};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
-use super::super::super::gateways::picker::unprivileged;
-use super::super::template::Template;
+use super::Template;
 use super::container::http_probe;
-use crate::generate::lower::kinds::env_from_field;
-use crate::generate::lower::kinds::{StringMap, amounts, env_var, int, string_map};
 use crate::language::design::{BEHIND_SIDECAR, ServedPort};
 use crate::plan::flows::member_label;
 use crate::plan::nodes::{SIDECAR_MEMORY, SIDECAR_MILLICORES, resources::format_bytes};
+use crate::plan::objects::kinds::containers::unprivileged;
+use crate::plan::objects::kinds::env_from_field;
+use crate::plan::objects::kinds::{StringMap, amounts, env_var, int, string_map};
 use crate::support::versions;
 
 impl Template<'_> {
@@ -28,7 +28,7 @@ impl Template<'_> {
     pub(super) fn picker_labels(&self) -> StringMap {
         self.picker_role().map_or_else(StringMap::new, |(_, role)| {
             let mut labels = string_map([
-                (member_label(self.input.design()), self.declared.name.as_str()),
+                (member_label(self.cluster.design), self.declared.name.as_str()),
                 ("llm-d.ai/role".into(), role),
             ]);
             // The picker reads vLLM's metrics by default.

@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{Container, EnvVar};
 
-use super::super::super::super::kinds::kubeflow::{MPIJob, MpiJobSpec, ReplicaSpec};
-use super::super::super::super::kinds::strings;
-use super::super::super::super::object::Document;
-use super::super::super::scheduling;
-use super::super::pod_blocks::merged_container;
-use super::super::template::Template;
 use super::{processes_per_node, replicas, run_policy, torchrun};
 use crate::language::design::launch::{Launch, Launcher};
 use crate::language::design::{Scheduler, Workload};
+use crate::plan::objects::kinds::kubeflow::{MPIJob, MpiJobSpec, ReplicaSpec};
+use crate::plan::objects::kinds::strings;
+use crate::plan::objects::object::Document;
+use crate::plan::pods::Template;
+use crate::plan::pods::blocks::merged_container;
+use crate::plan::pods::queues;
 use crate::support::base::compact::map_of;
 
 /// The SSH key directory of `mpiuser`, the user in the operator's images.
@@ -146,15 +146,15 @@ pub(super) fn lower(template: &Template) -> Document {
         run_policy: run_policy(w.restarts),
         mpi_replica_specs: roles(template),
     };
-    let mut job = template.input.workload_object(w, MPIJob { spec, ..Default::default() });
+    let mut job = template.cluster.workload_object(w, MPIJob { spec, ..Default::default() });
 
     // Without this size, KAI gives no PodGroup to a job that has no Worker. Source: KAI Scheduler
     // 0.17.0, pkg/podgrouper/podgrouper/plugins/kubeflow.
-    if w.nodes == 1 && template.input.design().cluster.scheduler == Scheduler::Kai {
+    if w.nodes == 1 && template.cluster.design.cluster.scheduler == Scheduler::Kai {
         job.value["spec"]["runPolicy"]["schedulingPolicy"]["minAvailable"] = 1.into();
     }
 
-    let job = scheduling::with_queue_labels(template.input, w, job)
+    let job = queues::with_queue_labels(template.cluster, w, job)
         .from("/spec/mpiReplicaSpecs/Worker/replicas", w.at.set("nodes"))
         .from("/spec/runPolicy/backoffLimit", w.at.set("restarts"));
     template.explain(explain(job), "/spec/mpiReplicaSpecs/Launcher/template")

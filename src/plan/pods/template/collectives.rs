@@ -2,14 +2,14 @@
 
 use k8s_openapi::api::core::v1::EnvVar;
 
-use super::super::super::kinds::env_var;
-use super::template::Template;
+use super::Template;
 use crate::language::design::{Addition, Component, Design, GpuVendor, Pool, Rdma};
+use crate::plan::objects::kinds::env_var;
 use crate::plan::simulate::collectives;
 
 /// The environment variables for an RDMA pod.
 pub(super) fn environment(template: &Template) -> Vec<EnvVar> {
-    let design = template.input.design();
+    let design = template.cluster.design;
     let mut variables = collectives::environment(design, template.pool, &template.ports());
     if template.workload.uses_host_network() && !template.on_gke() {
         use_host_interface(template, &mut variables);
@@ -39,13 +39,13 @@ fn use_host_interface(template: &Template, variables: &mut Vec<collectives::Vari
 }
 
 fn node_interface<'a>(template: &Template<'a>) -> Option<&'a str> {
-    let c = template.input.compilation;
+    let c = template.cluster;
     if !c.design.cluster.supplier(Component::Hosts).is_bundle() {
         return None;
     }
 
     let mut names = template.pool.hosts.iter().map(|host| {
-        let network = c.topology.node_network_of(&c.design, *host)?;
+        let network = c.topology.node_network_of(c.design, *host)?;
         Some(c.topology.address_on(*host, network)?.interface.as_str())
     });
     let first = names.next()??;
@@ -63,7 +63,7 @@ fn is_needed(template: &Template, name: &str, value: &str) -> bool {
 
         // The rails must not carry the bootstrap. Whoever sets up their networks knows the names.
         _ if name.ends_with("_SOCKET_IFNAME") => {
-            let cluster = &template.input.design().cluster;
+            let cluster = &template.cluster.design.cluster;
             template.pool.rdma.is_some() && cluster.supplier(Component::NetworkOperator).is_bundle()
         }
         _ => true,
@@ -94,7 +94,7 @@ const EFA: Reason = (
 
 /// The YAML comments for variables that need an explanation. Empty if the design overrides them.
 pub(super) fn reasons(template: &Template) -> Vec<Reason> {
-    let (design, pool) = (template.input.design(), template.pool);
+    let (design, pool) = (template.cluster.design, template.pool);
     if omits_reasons(template) {
         return Vec::new();
     }
@@ -111,7 +111,7 @@ pub(super) fn reasons(template: &Template) -> Vec<Reason> {
 
 /// Comments are omitted if the design sets the variables or the GPUs do not use NCCL.
 fn omits_reasons(template: &Template) -> bool {
-    template.input.design().gpu_vendor(template.pool) == GpuVendor::Intel
+    template.cluster.design.gpu_vendor(template.pool) == GpuVendor::Intel
         || !template.adds(Addition::Variables)
         || template.pool.rdma.is_none()
         || template.sets_env("NCCL_NET")

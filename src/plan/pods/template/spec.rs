@@ -1,13 +1,5 @@
 //! Builds the pod template that all workload controllers share.
 
-mod container;
-mod data;
-mod devices;
-mod picked;
-mod reasons;
-mod topology_file;
-mod volumes;
-
 use k8s_openapi::api::core::v1::{
     Affinity, Container, PodAffinity, PodAffinityTerm, PodSpec, PodTemplateSpec,
     WeightedPodAffinityTerm,
@@ -15,28 +7,23 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use num_traits::ToPrimitive as _;
 
-pub(super) use self::container::hide_gpus;
-
-use super::super::super::kinds::{StringMap, affinity, labelled, non_empty, string_map, strings};
-use super::super::scheduling;
-use super::PART_OF;
-use super::template::Template;
+use super::Template;
 use crate::language::design::{Addition, Level, gpu_choice};
-use crate::plan::flows::{callable_label, is_selected};
+use crate::plan::flows::{PART_OF, callable_label, is_selected};
 use crate::plan::nodes::levels;
 use crate::plan::objects::kinds::tolerations;
+use crate::plan::objects::kinds::{StringMap, affinity, labelled, non_empty, string_map, strings};
+use crate::plan::pods::queues;
 use crate::plan::simulate::shutdown;
 
 use k8s_openapi::api::core::v1::LocalObjectReference;
 use k8s_openapi::api::core::v1::PodSecurityContext;
 
-pub(super) use devices::{Devices, Mounted};
-
 impl Template<'_> {
     /// The pod spec, with `container` as its main container.
     pub fn pod(&self, class: &str, container: Container) -> PodSpec {
-        let design = self.input.design();
-        let scheduler = scheduling::scheduler(design, self.workload);
+        let design = self.cluster.design;
+        let scheduler = queues::scheduler(design, self.workload);
         let account = self.described.account.name();
         let pull_secrets = self
             .workload
@@ -66,7 +53,7 @@ impl Template<'_> {
 
     /// Kueue assigns nodes without reading the node affinity of volumes.
     fn host_placement(&self) -> PodSpec {
-        let (design, mut spec) = (self.input.design(), self.pool_placement());
+        let (design, mut spec) = (self.cluster.design, self.pool_placement());
         if let Some(host) = design.hosts_with_data(self.workload).next() {
             let selector = spec.node_selector.get_or_insert_default();
             selector.insert("kubernetes.io/hostname".into(), design.hosts[host].name.clone());
@@ -83,12 +70,12 @@ impl Template<'_> {
     }
 
     fn pool_placement(&self) -> PodSpec {
-        let c = self.input.compilation;
+        let c = self.cluster;
         let queue = self.workload.queue.map(|queue| &c.design.queues[queue]);
         // A pod that replaces the pool's RuntimeClass needs the selector that the class would add.
         let stated = self.workload.pod_field("runtimeClassName");
         let stated = stated.map(|class| class.as_str().unwrap_or_default());
-        let placement = c.nodes.placement(&c.design, self.pool_id, queue, stated);
+        let placement = c.nodes.placement(c.design, self.pool_id, queue, stated);
         PodSpec {
             runtime_class_name: placement.class,
             node_selector: placement.selector,
@@ -98,7 +85,7 @@ impl Template<'_> {
     }
 
     fn affinity(&self) -> Option<Affinity> {
-        let d = self.input.design();
+        let d = self.cluster.design;
         let node_affinity = gpu_choice::models(d, self.workload, self.pool).map(|models| {
             let (key, names) = levels::model_selector(d, self.pool, &models);
             affinity(&key, &Vec::from_iter(names.iter().map(String::as_str)))
@@ -121,14 +108,14 @@ impl Template<'_> {
     }
 
     fn is_gang_without_queue(&self) -> bool {
-        let design = self.input.design();
+        let design = self.cluster.design;
         self.workload.nodes > 1
             && (!design.is_gang_scheduled(self.workload) || design.admits_by_quota_alone())
     }
 
     /// Keeps the pods of each replica or run in one topology domain.
     fn affinity_term(&self, level: Level) -> PodAffinityTerm {
-        let design = self.input.design();
+        let design = self.cluster.design;
         let gang = self.shape.controller.job_kind().gang_label;
 
         PodAffinityTerm {
@@ -140,27 +127,26 @@ impl Template<'_> {
     }
 
     /// The time to write a checkpoint, rounded up to whole seconds.
-    fn checkpoint_seconds(&self) -> Option<i64> {
-        let d = self.input.design();
+    pub(super) fn checkpoint_seconds(&self) -> Option<i64> {
+        let d = self.cluster.design;
         let checkpoint = self.workload.checkpoint()?;
-        let path = self.input.compilation.topology.intact(d).checkpoint_path(self.workload)?;
+        let path = self.cluster.topology.intact(d).checkpoint_path(self.workload)?;
         let time = checkpoint.size.value / path.write()?.rate;
         time.ceil().to_integer().to_i64()
     }
 
     fn grace_seconds(&self) -> Option<i64> {
-        let seconds =
-            shutdown::grace(self.input.design(), &self.input.compilation.topology, self.workload);
+        let seconds = shutdown::grace(self.cluster.design, self.cluster.topology, self.workload);
         let is_default = self.workload.grace.is_none() && seconds == shutdown::DEFAULT_GRACE;
         (!is_default || self.adds(Addition::WrittenDefaults)).then_some(seconds)
     }
 
     /// Wraps a pod spec in a template with labels, topology annotations and network annotations.
     pub fn with_metadata(&self, component: Option<&str>, mut pod: PodSpec) -> PodTemplateSpec {
-        let (queue, topology) = scheduling::pod_metadata(self.input, self.workload, self.shape);
+        let (queue, topology) = queues::pod_metadata(self.cluster, self.workload, self.shape);
         let mut labels = merged(self.labels(component), queue);
         labels.extend(
-            callable_label(self.input.design(), self.declared).map(|key| (key, "true".to_owned())),
+            callable_label(self.cluster.design, self.declared).map(|key| (key, "true".to_owned())),
         );
 
         // Only the leader of a group serves requests.
@@ -182,7 +168,7 @@ impl Template<'_> {
 
     /// A stated label replaces a generated one only if no selector needs that.
     fn with_stated_labels(&self, mut generated: StringMap) -> StringMap {
-        let (design, stated) = (self.input.design(), self.stated_labels());
+        let (design, stated) = (self.cluster.design, self.stated_labels());
         for (key, value) in &stated {
             if key.starts_with("app.kubernetes.io/")
                 && !is_selected(design, self.declared, key, value)
@@ -216,7 +202,7 @@ impl Template<'_> {
     }
 
     fn annotations(&self) -> StringMap {
-        let domain = &self.input.design().cluster.label_domain;
+        let domain = &self.cluster.design.cluster.label_domain;
         let mut annotations = StringMap::new();
         if self.adds(Addition::WrittenDefaults) {
             annotations.insert(format!("{domain}/source"), self.workload.at.source.to_string());
@@ -226,7 +212,7 @@ impl Template<'_> {
         const EVICTABLE: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict";
         let is_job =
             !self.workload.is_served() && !self.workload.annotations.contains_key(EVICTABLE);
-        if is_job && self.input.design().scales(self.pool) {
+        if is_job && self.cluster.design.scales(self.pool) {
             annotations.insert(EVICTABLE.into(), "false".into());
         }
 
@@ -242,7 +228,7 @@ fn required(term: PodAffinityTerm) -> PodAffinity {
     }
 }
 
-pub(super) fn preferred(term: PodAffinityTerm) -> PodAffinity {
+pub fn preferred(term: PodAffinityTerm) -> PodAffinity {
     let term = WeightedPodAffinityTerm { weight: 100, pod_affinity_term: term };
     PodAffinity {
         preferred_during_scheduling_ignored_during_execution: Some(vec![term]),

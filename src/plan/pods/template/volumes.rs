@@ -11,13 +11,13 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
-use super::super::super::super::kinds::strings;
-use super::super::super::pods::mount;
-use super::super::super::storage;
-use super::super::template::Template;
+use super::Template;
 use crate::language::design::drivers::NewVolume;
 use crate::language::design::{self, Access, Addition, Controller, Design, Mount};
 use crate::plan::nodes::resources::format_bytes;
+use crate::plan::objects::kinds::containers::mount;
+use crate::plan::objects::kinds::strings;
+use crate::plan::pods::storage;
 use crate::support::base::compact::IntoMap as _;
 use crate::support::base::escape::shell_word;
 
@@ -30,7 +30,7 @@ impl Template<'_> {
     }
 
     fn volume_mount(&self, entry: &Mount) -> VolumeMount {
-        let (design, claimed) = (self.input.design(), self.claimed(entry));
+        let (design, claimed) = (self.cluster.design, self.claimed(entry));
         let volume = &design.volumes[entry.volume];
         let is_restricted =
             volume.access == Access::ReadOnlyMany && claimed.access != volume.access;
@@ -52,7 +52,7 @@ impl Template<'_> {
     /// The volume whose PVC provides a mount. The kubelet mounts a volume handle only once per pod,
     /// so volumes with the same handle use one PVC, which is writable if possible.
     fn claimed(&self, entry: &Mount) -> &design::Volume {
-        let design = self.input.design();
+        let design = self.cluster.design;
         let volume = &design.volumes[entry.volume];
         let Some(handle) = design.shared_handle(volume) else { return volume };
         let mounted = self.workload.mounts.iter().map(|other| &design.volumes[other.volume]);
@@ -67,7 +67,7 @@ impl Template<'_> {
             self.workload.shm.map(|_| mount("shm", "/dev/shm")),
             self.uses_gds().then(|| mount(storage::DIRECT_CONFIGURATION, storage::DIRECT_FOLDER)),
             self.devices().plugin.clone().map(|plugin| plugin.mount),
-            self.input.design().scratch_cache(self.workload).map(|path| mount(WEIGHTS, path)),
+            self.cluster.design.scratch_cache(self.workload).map(|path| mount(WEIGHTS, path)),
         ];
         mounts.into_iter().flatten()
     }
@@ -84,7 +84,7 @@ impl Template<'_> {
     pub fn claim_templates(&self) -> Vec<PersistentVolumeClaim> {
         let claim = |volume: &design::Volume| PersistentVolumeClaim {
             metadata: ObjectMeta { name: Some(volume.name.clone()), ..Default::default() },
-            spec: Some(storage::claim(self.input.design(), volume)),
+            spec: Some(storage::claim(self.cluster.design, volume)),
             ..Default::default()
         };
         self.declared_volumes(true).map(claim).collect()
@@ -93,7 +93,7 @@ impl Template<'_> {
     pub(super) fn volumes(&self) -> Vec<Volume> {
         let shared = self
             .declared_volumes(false)
-            .map(|volume| pvc_volume(self.input.design(), volume, self.keeps_group(volume)));
+            .map(|volume| pvc_volume(self.cluster.design, volume, self.keeps_group(volume)));
         shared
             .chain(self.ephemeral_volumes())
             .chain(self.extra_volumes())
@@ -104,7 +104,7 @@ impl Template<'_> {
     /// Whether the pod's `fsGroup` must skip a volume that it only reads. The kubelet skips a
     /// read-only PVC, but not a read-only mount.
     fn keeps_group(&self, volume: &design::Volume) -> bool {
-        let design = self.input.design();
+        let design = self.cluster.design;
         if design.volume_group(self.workload).is_none() {
             return false;
         }
@@ -128,9 +128,9 @@ impl Template<'_> {
             let class = if self.workload.is_served() {
                 None
             } else {
-                storage::scratch_class(self.input, volume)
+                self.cluster.design.scratch_class(volume.storage, volume.part)
             };
-            ephemeral(self.input.design(), volume, class)
+            ephemeral(self.cluster.design, volume, class)
         })
     }
 
@@ -141,7 +141,7 @@ impl Template<'_> {
             self.shm_volume(),
             self.uses_gds().then(cufile_volume),
             self.devices().plugin.clone().map(|plugin| plugin.volume),
-            self.input.design().scratch_cache(self.workload).map(|_| weights_volume()),
+            self.cluster.design.scratch_cache(self.workload).map(|_| weights_volume()),
         ];
         volumes.into_iter().flatten()
     }
@@ -157,7 +157,7 @@ impl Template<'_> {
 
     /// Init containers that copy new files into each cache volume.
     pub(super) fn cache_init_containers(&self, container: &Container) -> Vec<Container> {
-        let design = self.input.design();
+        let design = self.cluster.design;
         let filler = |[source, cache]: [&Mount; 2]| {
             let mounts = [source, cache].map(|entry| self.volume_mount(entry));
             cache_init_container(container, &design.volumes[cache.volume].name, mounts)

@@ -3,13 +3,13 @@
 
 use k8s_openapi::api::core::v1::EnvVar;
 
-use super::super::super::super::kinds::env_from_field;
-use super::super::super::super::kinds::volcano::{Job, JobSpec, PartitionPolicy, Policy, Task};
-use super::super::super::super::object::Document;
-use super::super::super::scheduling;
-use super::super::template::Template;
 use super::torchrun;
 use crate::language::design::Scheduler;
+use crate::plan::objects::kinds::env_from_field;
+use crate::plan::objects::kinds::volcano::{Job, JobSpec, PartitionPolicy, Policy, Task};
+use crate::plan::objects::object::Document;
+use crate::plan::pods::Template;
+use crate::plan::pods::queues;
 use crate::support::base::compact::map_of;
 
 const WORKER: &str = "worker";
@@ -30,7 +30,7 @@ fn slices(template: &Template) -> Option<PartitionPolicy> {
     Some(PartitionPolicy {
         total_partitions: w.nodes / size.max(1),
         partition_size: size,
-        network_topology: scheduling::network_topology(template.input, w),
+        network_topology: queues::network_topology(template.cluster, w),
     })
 }
 
@@ -39,7 +39,7 @@ pub(super) fn lower(template: &Template) -> Document {
     let w = template.workload;
     let object = Job { spec: spec(template), ..Default::default() };
     let job = template
-        .input
+        .cluster
         .workload_object(w, object)
         .from("/spec/tasks/0/replicas", w.at.set("nodes"))
         .from("/spec/maxRetry", w.at.set("restarts"));
@@ -66,20 +66,20 @@ fn explain(job: Document) -> Document {
 }
 
 fn spec(template: &Template) -> JobSpec {
-    let (input, w) = (template.input, template.workload);
+    let (cluster, w) = (template.cluster, template.workload);
     let queue = match (w.queue, w.existing_queue()) {
-        (Some(queue), _) => &input.design().queues[queue].name,
+        (Some(queue), _) => &cluster.design.queues[queue].name,
         (None, Some(existing)) if existing.scheduler == Scheduler::Volcano => existing.name,
         (None, _) => "default",
     };
     let network_topology =
-        if w.place.slice.is_none() { scheduling::network_topology(input, w) } else { None };
+        if w.place.slice.is_none() { queues::network_topology(cluster, w) } else { None };
 
     JobSpec {
         queue: queue.to_owned(),
         scheduler_name: Scheduler::Volcano.behavior().name,
-        priority_class_name: scheduling::gang_priority(input.design(), w)
-            .or_else(|| input.design().cluster.priority_class("training")),
+        priority_class_name: queues::gang_priority(cluster.design, w)
+            .or_else(|| cluster.design.cluster.priority_class("training")),
         min_available: w.nodes,
         max_retry: w.restarts + 1,
         network_topology,

@@ -16,17 +16,18 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
-use super::super::super::super::kinds::{env_var, int, non_empty, strings};
-use super::super::super::storage;
-use super::super::template::Template;
-use super::super::{training, transfer};
+use super::Template;
+use super::transfer;
 use crate::language::design::GpuVendor;
 use crate::language::design::{Addition, Capability, Manager, PodBlock, VolumeId};
 use crate::plan::nodes::{format_amount, resources};
+use crate::plan::objects::kinds::{env_var, int, non_empty, strings};
+use crate::plan::pods::controllers::training;
+use crate::plan::pods::storage;
 use crate::plan::simulate::{shutdown, startup};
 use crate::support::base::quantity::to_f64;
 
-pub(in super::super) fn hide_gpus() -> EnvVar {
+pub fn hide_gpus() -> EnvVar {
     env_var("NVIDIA_VISIBLE_DEVICES", "void")
 }
 
@@ -64,7 +65,7 @@ impl Template<'_> {
     }
 
     fn security(&self) -> SecurityContext {
-        let (design, privileges) = (self.input.design(), &self.described.privileges);
+        let (design, privileges) = (self.cluster.design, &self.described.privileges);
 
         // OpenShift's `anyuid` admits no profile, and `restricted-v2` adds the default one.
         let omits_profile = design.allows_stated_privileges()
@@ -118,7 +119,7 @@ impl Template<'_> {
             return None;
         }
 
-        let must_finish = self.input.design().grace_for_responses(self.workload).is_some();
+        let must_finish = self.cluster.design.grace_for_responses(self.workload).is_some();
         let mut hook = LifecycleHandler::default();
         if must_finish && self.workload.aborts_responses() {
             let url = format!("http://127.0.0.1:{}/metrics", self.workload.ports().first()?.number);
@@ -134,7 +135,7 @@ impl Template<'_> {
 
     fn planned(&self) -> containers::Container {
         let part = Part { declared: self.declared, part: self.workload };
-        containers::Container::main(self.input.design(), self.pool, part, self.shape)
+        containers::Container::main(self.cluster.design, self.pool, part, self.shape)
     }
 
     fn resources(&self) -> ResourceRequirements {
@@ -157,7 +158,7 @@ impl Template<'_> {
         let mut all = BTreeMap::new();
         for (name, thousandths) in amounts {
             let text = match thousandths % 1000 {
-                _ if resources::by_claim(self.input.design(), self.pool, name) => continue,
+                _ if resources::by_claim(self.cluster.design, self.pool, name) => continue,
                 0 => format_amount(name, thousandths / 1000),
                 _ => format!("{thousandths}m"),
             };
@@ -225,7 +226,7 @@ impl Template<'_> {
     /// Whether a container without a GPU request would see the GPUs of its node. CUDA images set
     /// `NVIDIA_VISIBLE_DEVICES` to `all`.
     pub fn exposes_gpus(&self) -> bool {
-        self.pool.gpu.is_some() && self.input.design().gpu_vendor(self.pool) == GpuVendor::Nvidia
+        self.pool.gpu.is_some() && self.cluster.design.gpu_vendor(self.pool) == GpuVendor::Nvidia
     }
 
     /// The environment variables that aic derives from other settings.
@@ -241,13 +242,13 @@ impl Template<'_> {
         env.extend(self.devices().env.iter().cloned());
         env.extend(transfer::environment(self));
         env.extend(self.picker_env());
-        env.extend(crate::generate::lower::proxy::pod_env(self.input.design(), self.declared));
+        env.extend(crate::plan::objects::proxy::pod_env(self.cluster.design, self.declared));
         env
     }
 
     fn shutdown_env(&self) -> Option<EnvVar> {
-        let c = self.input.compilation;
-        let seconds = shutdown::torchrun_timeout(&c.design, &c.topology, self.declared)?;
+        let c = self.cluster;
+        let seconds = shutdown::torchrun_timeout(c.design, c.topology, self.declared)?;
         Some(env_var(shutdown::TORCHRUN_TIMEOUT, seconds.to_string()))
     }
 
@@ -324,8 +325,8 @@ impl Template<'_> {
 
     /// The failure threshold of the startup probe, which runs every ten seconds.
     pub(in super::super) fn startup_checks(&self) -> i32 {
-        let c = self.input.compilation;
-        int(startup::seconds(&c.design, &c.topology, self.declared, self.shape.count)
+        let c = self.cluster;
+        int(startup::seconds(c.design, c.topology, self.declared, self.shape.count)
             .saturating_add(9)
             / 10)
     }

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use super::super::super::super::kinds::kubeflow::{PyTorchJob, PytorchJobSpec, ReplicaSpec};
-use super::super::super::super::object::Document;
-use super::super::super::scheduling;
-use super::super::template::Template;
 use super::{processes_per_node, replicas, run_policy};
+use crate::plan::objects::kinds::kubeflow::{PyTorchJob, PytorchJobSpec, ReplicaSpec};
+use crate::plan::objects::object::Document;
+use crate::plan::pods::Template;
+use crate::plan::pods::queues;
 use crate::support::base::compact::map_of;
 
 /// The container name that the operator expects.
@@ -21,8 +21,8 @@ pub(super) fn lower(template: &Template) -> Document {
         run_policy: run_policy(w.restarts.saturating_mul(w.nodes).saturating_add(1)),
         pytorch_replica_specs: roles(template),
     };
-    let job = template.input.workload_object(w, PyTorchJob { spec, ..Default::default() });
-    let document = scheduling::with_queue_labels(template.input, w, job)
+    let job = template.cluster.workload_object(w, PyTorchJob { spec, ..Default::default() });
+    let document = queues::with_queue_labels(template.cluster, w, job)
         .from("/spec/pytorchReplicaSpecs/Worker/replicas", w.at.set("nodes"))
         .from("/spec/runPolicy/backoffLimit", w.at.set("restarts"))
         .because(

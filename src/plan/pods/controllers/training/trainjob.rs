@@ -3,15 +3,15 @@
 
 use k8s_openapi::api::core::v1::EnvVar;
 
-use super::super::super::super::kinds::jobset::JobSetSpec;
-use super::super::super::super::kinds::kubeflow::{
+use super::{jobset, processes_per_node};
+use crate::plan::objects::kinds::jobset::JobSetSpec;
+use crate::plan::objects::kinds::kubeflow::{
     JobSetTemplate, MlPolicy, RuntimeRef, Torch, TrainJob, TrainJobSpec, Trainer, TrainingRuntime,
     TrainingRuntimeSpec,
 };
-use super::super::super::super::object::Document;
-use super::super::super::scheduling;
-use super::super::template::Template;
-use super::{jobset, processes_per_node};
+use crate::plan::objects::object::Document;
+use crate::plan::pods::Template;
+use crate::plan::pods::queues;
 
 /// The Job and container name that Trainer expects.
 const NODE: &str = "node";
@@ -27,15 +27,15 @@ pub(super) fn rendezvous(template: &Template) -> Vec<EnvVar> {
 
 /// Builds a dedicated TrainingRuntime and the TrainJob that uses it.
 pub(super) fn lower(template: &Template) -> [Document; 2] {
-    let (input, w) = (template.input, template.workload);
+    let (cluster, w) = (template.cluster, template.workload);
     let spec = TrainJobSpec {
         runtime_ref: runtime_ref(&w.name),
         trainer: Trainer { num_nodes: w.nodes, num_proc_per_node: processes_per_node(template) },
     };
-    let job = input.workload_object(w, TrainJob { spec, ..Default::default() });
+    let job = cluster.workload_object(w, TrainJob { spec, ..Default::default() });
     [
         runtime(template),
-        scheduling::with_queue_labels(input, w, job)
+        queues::with_queue_labels(cluster, w, job)
             .from("/spec/trainer/numNodes", w.at.set("nodes")),
     ]
 }
@@ -51,7 +51,7 @@ fn runtime(template: &Template) -> Document {
         template: JobSetTemplate { spec: gang(template) },
     };
     let object = TrainingRuntime { spec, ..Default::default() };
-    let document = template.input.workload_object(w, object).because(
+    let document = template.cluster.workload_object(w, object).because(
         "/spec/mlPolicy/torch",
         "Trainer passes each pod's rank in the environment variables that torchrun reads.",
     );

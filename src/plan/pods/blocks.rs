@@ -4,15 +4,15 @@ use k8s_openapi::api::core::v1::Container;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
-use super::template::Template;
-use crate::generate::lower::object::Document;
+use super::Template;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::k8s::manifests::{pod_block, templates};
 use crate::language::design::Workload;
 use crate::plan::nodes::resources::is_gpu;
+use crate::plan::objects::object::Document;
 
 /// Each merged value gets the line of its block as its source.
-pub(super) fn merge(template: &Template, part: &Workload, document: &mut Document) {
+pub fn merge(template: &Template, part: &Workload, document: &mut Document) {
     let blocks = part.pod_blocks();
     if blocks.is_empty() {
         return;
@@ -50,7 +50,7 @@ pub(super) fn merge(template: &Template, part: &Workload, document: &mut Documen
 
 /// A container of a block sees the node's GPUs only if it requests some, or sets the variable.
 fn hide_gpus_from_added(spec: &mut Value, generated: &Value) {
-    let variable = super::pod::hide_gpus();
+    let variable = super::template::hide_gpus();
     for list in ["initContainers", "containers"] {
         let containers = spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
         for container in containers.skip(generated[list].items().count()) {
