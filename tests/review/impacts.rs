@@ -285,7 +285,7 @@ fn contents(texts: &StringMap) -> (BTreeMap<String, Value>, StringMap) {
             drop(rest.insert(path.clone(), text.clone()))
         }
     }
-    (objects.0.into_iter().map(|(name, object)| (name, object.value)).collect(), rest)
+    (objects.0, rest)
 }
 
 /// The objects of an example's bundle, read once.

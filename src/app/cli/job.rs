@@ -13,6 +13,7 @@ use crate::generate::lower::kubernetes::workloads::is_shared;
 use crate::generate::lower::object::Document;
 use crate::generate::lower::{self, yaml};
 use crate::k8s::manifests::identity::ObjectId;
+use crate::k8s::manifests::templates;
 use crate::language::design::{Component, WorkloadId, WorkloadKind, WorkloadWord};
 use crate::plan::nodes::queues::ledger::Ledger;
 use crate::support::base::names::{Grammar, kubernetes_name, list_of, nearest};
@@ -207,32 +208,37 @@ fn check_quota(c: &Compilation, id: WorkloadId) -> Result<(), String> {
 }
 
 /// Replaces a pod's references to the bundle, which a user of an existing cluster may not apply.
-fn detach(value: &mut Value, classes: &[Document], has_account: bool) -> Result<(), String> {
-    match value {
-        Value::Object(spec) if spec.contains_key("containers") => {
-            if !has_account {
-                spec.shift_remove("serviceAccountName");
-            }
-
-            let priority = spec.get("priorityClassName");
-            if classes.iter().any(|class| priority == Some(&class.value["metadata"]["name"])) {
-                spec.shift_remove("priorityClassName");
-            }
-
-            let is_used = |class: &&Value| {
-                class["handler"] == "nvidia"
-                    && spec.get("runtimeClassName") == Some(&class["metadata"]["name"])
-            };
-            if let Some(class) = classes.iter().map(|class| &class.value).find(is_used) {
-                spec["runtimeClassName"] = "nvidia".into();
-                add_scheduling(value, &class["scheduling"])?;
-            }
-            Ok(())
+fn detach(job: &mut Value, classes: &[Document], has_account: bool) -> Result<(), String> {
+    for template in templates::pointers(&*job) {
+        if let Some(spec) = job.pointer_mut(&format!("{template}/spec")) {
+            detach_pod(spec, classes, has_account)?;
         }
-        Value::Object(all) => all.values_mut().try_for_each(|v| detach(v, classes, has_account)),
-        Value::Array(all) => all.iter_mut().try_for_each(|v| detach(v, classes, has_account)),
-        _ => Ok(()),
     }
+    Ok(())
+}
+
+fn detach_pod(spec: &mut Value, classes: &[Document], has_account: bool) -> Result<(), String> {
+    let class_in = |field: &str| {
+        let mut all = classes.iter().map(|class| &class.value);
+        all.find(|class| class["metadata"]["name"] == spec[field])
+    };
+    let (priority, runtime) = (class_in("priorityClassName"), class_in("runtimeClassName"));
+
+    if let Some(fields) = spec.as_object_mut() {
+        if !has_account {
+            fields.shift_remove("serviceAccountName");
+        }
+        if priority.is_some() {
+            fields.shift_remove("priorityClassName");
+        }
+    }
+
+    // The GPU Operator has a class for the same handler, which selects no pool.
+    if let Some(class) = runtime.filter(|class| class["handler"] == "nvidia") {
+        spec["runtimeClassName"] = "nvidia".into();
+        add_scheduling(spec, &class["scheduling"])?;
+    }
+    Ok(())
 }
 
 /// Merges the `scheduling` of a RuntimeClass into a pod, as the API server does.

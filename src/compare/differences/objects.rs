@@ -9,20 +9,9 @@ use serde_json::Value;
 
 use super::blocks;
 use super::subject::Subject;
-use crate::k8s::manifests::bundled;
+use crate::k8s::manifests::bundled::{self, Object};
 use crate::k8s::manifests::identity::ObjectId;
 use crate::support::base::parallel;
-
-/// A parsed YAML document.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Object {
-    /// The path of the containing file.
-    pub file: String,
-    /// The document's index in the file.
-    pub index: usize,
-    /// The parsed content.
-    pub value: Value,
-}
 
 /// Returns a name such as `Deployment chat/chat`. Returns `None` for YAML that is not a Kubernetes
 /// object, such as Helm values.
@@ -92,15 +81,14 @@ impl<'a> File<'a> {
 
     fn read(&self, index: usize, document: &str) -> Result<Vec<Document>, String> {
         let objects = bundled::parse(self.name, &self.differing(index, document))?;
-        let mut values =
-            Vec::from_iter(objects.into_iter().map(|object| Arc::unwrap_or_clone(object.value)));
+        let mut values = Vec::from_iter(objects.into_iter().map(|object| object.value));
         // The document exists even if only the other side has fields that differ.
         if values.is_empty() {
-            values.push(Value::Null);
+            values.push(Arc::default());
         }
 
         let read = |value| {
-            let object = Object { file: self.name.to_owned(), index, value };
+            let object = Object { file: self.name.into(), index, value, written_id: None };
             Document::new(object, self.location(index, document), host_of(document))
         };
         Ok(values.into_iter().map(read).collect())
@@ -158,7 +146,7 @@ pub struct Document {
 impl Document {
     fn new(mut object: Object, location: String, host: Option<&str>) -> Self {
         // A new mark is one change of the whole bundle.
-        crate::generate::lower::artifacts::owner::unmark(&mut object.value);
+        crate::generate::lower::artifacts::owner::unmark(Arc::make_mut(&mut object.value));
 
         let subject = match ObjectId::of(&object.value) {
             Some(id) if host.is_none() => Subject::Object(id),
@@ -170,14 +158,10 @@ impl Document {
         Self { location, object, subject, written_name: None }
     }
 
-    pub(crate) fn applied(object: bundled::Object) -> Self {
-        let bundled::Object { file, index, value, written_id } = object;
-        let object = Object { file: file.to_string(), index, value: Arc::unwrap_or_clone(value) };
-        let location = format!("{file} ({})", index + 1);
-        Self {
-            written_name: written_id.map(|id| id.to_string()),
-            ..Self::new(object, location, None)
-        }
+    pub(crate) fn applied(object: Object) -> Self {
+        let location = format!("{} ({})", object.file, object.index + 1);
+        let written_name = object.written_id.as_ref().map(ObjectId::to_string);
+        Self { written_name, ..Self::new(object, location, None) }
     }
 
     /// Returns the document's name. An unnamed object, such as a KubeletConfiguration, uses its
@@ -194,7 +178,7 @@ impl Document {
 
 /// Documents by name. Unnamed documents and duplicates are distinguished by their location.
 #[derive(Debug, Default, PartialEq)]
-pub struct Objects(pub BTreeMap<String, Object>);
+pub struct Objects(pub BTreeMap<String, Value>);
 
 /// Names the documents of both bundles. Two get the same name only if they are the same object.
 pub(crate) fn by_name(sides: [Vec<Document>; 2]) -> [BTreeMap<String, Document>; 2] {
@@ -236,7 +220,7 @@ impl Extend<Document> for Objects {
             if self.0.contains_key(&name) {
                 name = format!("{name} in {}", document.location);
             }
-            self.0.insert(name, document.object);
+            self.0.insert(name, Arc::unwrap_or_clone(document.object.value));
         }
     }
 }
@@ -254,7 +238,10 @@ pub(crate) fn source_of(object: &Value) -> Option<&str> {
 
 /// Maps the new name of each renamed object to its old name. An object is renamed if it is the only
 /// one of its kind that its declaration generates, both in `old` and in `new`.
-pub fn renames(old: &[(&String, &Object)], new: &[(&String, &Object)]) -> BTreeMap<String, String> {
+pub(crate) fn renames(
+    old: &[(&String, &Object)],
+    new: &[(&String, &Object)],
+) -> BTreeMap<String, String> {
     let [old, new] = [old, new].map(|objects| {
         let mut names = BTreeMap::<_, Vec<&String>>::new();
         for (name, object) in objects {

@@ -6,8 +6,9 @@ use serde_json::Value;
 use super::{gitops, is_less};
 use crate::compare::Plan;
 use crate::compare::differences::fields::Field;
-use crate::compare::differences::objects::{Object, kind_of};
+use crate::compare::differences::objects::kind_of;
 use crate::k8s::manifests::bundled;
+use crate::k8s::manifests::bundled::Object;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::plan::nodes::resources::is_gpu;
 

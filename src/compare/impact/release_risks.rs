@@ -2,8 +2,9 @@
 
 use super::{Fact, overrides, releases as facts};
 use crate::compare::Side;
-use crate::compare::reading::releases::{Release, git_tags, releases, text};
+use crate::compare::reading::releases::{Release, git_tags, releases};
 use crate::k8s::manifests::bundled::Object;
+use crate::k8s::manifests::tree::Tree as _;
 use crate::support::base::bundle_path::{Area, BundlePath};
 use crate::support::base::folder::Folder;
 use crate::support::base::version::Version;
@@ -116,7 +117,7 @@ fn removal(name: &str, classes: &[Object]) -> Option<&'static Fact> {
     };
     let serves_storage = operator.serves.contains(&Folder::Storage);
     let word = name.trim_start_matches("csi-driver-").split("-provisioner").next().unwrap_or(name);
-    let mut provisioners = classes.iter().map(|class| text(&class.value["provisioner"]));
+    let mut provisioners = classes.iter().map(|class| class.value.string_of("provisioner"));
     (serves_storage && provisioners.any(|name| name.contains(word)))
         .then_some(facts::DRIVER_REMOVED)
 }

@@ -112,13 +112,18 @@ fn may_have_labels(selector: &Value, pods: &super::world::Pods) -> bool {
 
 /// The CIDRs and addresses anywhere in a value.
 pub fn ranges(value: &Value) -> Vec<IpNet> {
-    let text = value.to_string();
+    let mut all = ranges_in(text(value));
+    for child in entries(value).map(|(_, child)| child).chain(items(value)) {
+        all.extend(ranges(child));
+    }
+    all
+}
+
+/// An annotation or a flag can list several, with any separator.
+fn ranges_in(text: &str) -> Vec<IpNet> {
     let words = text.split(|c: char| !c.is_ascii_hexdigit() && !".:/".contains(c));
-    words
-        .filter_map(|word| {
-            word.parse().ok().or_else(|| word.parse::<std::net::IpAddr>().ok().map(IpNet::from))
-        })
-        .collect()
+    let address = |word: &str| word.parse::<std::net::IpAddr>().ok().map(IpNet::from);
+    words.filter_map(|word| word.parse().ok().or_else(|| address(word))).collect()
 }
 
 /// The clients that all allow lists admit. An empty list admits everyone.

@@ -7,6 +7,7 @@ use serde_json::Value;
 use crate::compare::Side;
 use crate::generate::lower::install::inventory::{self, Entry};
 use crate::k8s::manifests::bundled::Object;
+use crate::k8s::manifests::tree::Tree;
 use crate::support::base::bundle_path::{BundlePath, KUSTOMIZATION, PLAN};
 
 /// The files in which Flux and Argo CD list releases.
@@ -154,21 +155,17 @@ pub(crate) fn git_tags(side: &Side) -> BTreeMap<String, String> {
     tags
 }
 
-pub(crate) fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
 /// Reads a HelmRelease or an Application.
 fn listed(object: &Value, sources: &[Object]) -> Option<Release> {
     let spec = &object["spec"];
-    match text(&object["kind"]) {
+    match object.string_of("kind") {
         "HelmRelease" => {
             let chart = &spec["chart"]["spec"];
             let source = sources.iter().find(|source| chart["sourceRef"]["name"] == source.name());
             let repository = source.map_or(&Value::Null, |source| &source.value["spec"]["url"]);
             Some(Release::new(
                 [repository, &chart["chart"], &chart["version"], &spec["targetNamespace"]]
-                    .map(text),
+                    .map(Tree::string),
                 spec["values"].to_string(),
             ))
         }
@@ -180,7 +177,7 @@ fn listed(object: &Value, sources: &[Object]) -> Option<Release> {
                 &source["targetRevision"],
                 &spec["destination"]["namespace"],
             ];
-            Some(Release::new(parts.map(text), source["helm"]["valuesObject"].to_string()))
+            Some(Release::new(parts.map(Tree::string), source["helm"]["valuesObject"].to_string()))
         }
         _ => None,
     }

@@ -4,8 +4,9 @@ use std::fmt;
 
 use serde_json::Value;
 
-use super::kinds::{GroupKind, group_of};
-use super::tree::At as _;
+use super::Object;
+use super::kinds::{GroupKind, group_of, is_cluster_wide};
+use super::tree::{At as _, Tree as _};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct ObjectId {
@@ -19,14 +20,13 @@ pub(crate) struct ObjectId {
 impl ObjectId {
     /// `None` for a document without a kind or a name, such as Helm values.
     pub fn of(object: &Value) -> Option<Self> {
-        let namespace =
-            object.at("metadata").at("namespace").as_str().filter(|name| !name.is_empty());
-        Some(Self {
-            kind: object.at("kind").as_str()?.into(),
-            namespace: namespace.map(str::to_owned),
-            name: object.at("metadata").at("name").as_str()?.into(),
-            group: group_of(object.at("apiVersion").as_str().unwrap_or_default()).into(),
-        })
+        if !object.at("kind").is_string() || !object.at("metadata").at("name").is_string() {
+            return None;
+        }
+
+        let ObjectKey { name, namespace, kind, group } = ObjectKey::of(object);
+        let namespace = (!namespace.is_empty()).then(|| namespace.into());
+        Some(Self { kind: kind.into(), namespace, name: name.into(), group: group.into() })
     }
 
     pub fn is(&self, kind: GroupKind) -> bool {
@@ -56,5 +56,34 @@ impl fmt::Display for ObjectId {
             Some(namespace) => write!(f, "{} {namespace}/{}", self.kind, self.name),
             None => write!(f, "{} {}", self.kind, self.name),
         }
+    }
+}
+
+/// Like [`ObjectId`], but borrowed, for code that indexes every object of a bundle.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ObjectKey<'a> {
+    pub name: &'a str,
+    /// Empty for a cluster-wide object.
+    pub namespace: &'a str,
+    pub kind: &'a str,
+    pub group: &'a str,
+}
+
+impl<'a> ObjectKey<'a> {
+    pub fn of(object: &'a Value) -> Self {
+        let metadata = object.at("metadata");
+        Self {
+            name: metadata.string_of("name"),
+            namespace: metadata.string_of("namespace"),
+            kind: object.string_of("kind"),
+            group: group_of(object.string_of("apiVersion")),
+        }
+    }
+
+    /// A manifest can leave out the namespace, or name one for a cluster-wide object.
+    pub fn of_manifest(object: &'a Object) -> Self {
+        let is_cluster_wide = is_cluster_wide(&object.api_version, &object.kind);
+        let namespace = if is_cluster_wide { "" } else { &object.home };
+        Self { name: &object.name, namespace, kind: &object.kind, group: object.group() }
     }
 }

@@ -4,9 +4,10 @@ use serde_json::Value;
 
 use super::ImpactAnalyzer;
 use crate::compare::differences::fields::{Field, Step};
-use crate::compare::differences::objects::{Object, kind_of};
+use crate::compare::differences::objects::kind_of;
 use crate::compare::differences::rail_policies;
 use crate::compare::impact::{self, gitops};
+use crate::k8s::manifests::bundled::Object;
 use crate::support::base::bundle_path::BundlePath;
 
 impl ImpactAnalyzer<'_> {

@@ -22,7 +22,7 @@ use super::{Fact, UNKNOWN, When, gitops, gpu_values, overrides, versions};
 use super::{host_networks, node_labels};
 use crate::compare::differences::fields::{self, Field, Path, Step};
 use crate::compare::differences::files::{self, Difference, File};
-use crate::compare::differences::objects::{self, Document, Object, kind_of};
+use crate::compare::differences::objects::{self, Document, kind_of};
 use crate::compare::differences::subject::{Setting, Subject};
 use crate::compare::differences::tables;
 use crate::compare::differences::{machines, rail_policies};
@@ -30,6 +30,7 @@ use crate::compare::impact::{self};
 use crate::compare::reading::charts;
 use crate::compare::reading::provenance::{Override, Provenance};
 use crate::compare::{Alias, Change, ChangeKind, Impact, Plan, Side, Touched};
+use crate::k8s::manifests::bundled::Object;
 use crate::k8s::manifests::identity::ObjectId;
 use crate::k8s::manifests::kinds;
 use crate::language::design::distributions::K3S_CLASS;
@@ -447,7 +448,7 @@ impl ImpactAnalyzer<'_> {
         }
 
         let [old, new] = sides.map(|object| {
-            let mut value = object.value.clone();
+            let mut value = Value::clone(&object.value);
             crate::k8s::openapi::add_list_defaults(&mut value);
             value
         });
@@ -527,7 +528,7 @@ impl ImpactAnalyzer<'_> {
             })),
             ..Changed::document(name, document, &self.maps[1], "")
         };
-        let kind = ChangeKind::Added { value: object.value.clone() };
+        let kind = ChangeKind::Added { value: Value::clone(&object.value) };
 
         // The user's new release has no pods yet. A built-in one can take over from the platform.
         let listed = gitops::release(&object.file, &object.value).map(|(release, _)| release);
@@ -592,7 +593,8 @@ impl ImpactAnalyzer<'_> {
             }
             file => hosts_on_changed_ports(file, &fields).unwrap_or_default(),
         };
-        if new.file == machines::MIG_LAYOUTS && machines::keeps_layouts([&old.value, &new.value]) {
+        if *new.file == *machines::MIG_LAYOUTS && machines::keeps_layouts([&old.value, &new.value])
+        {
             fact = Some(impact::hosts::OTHER_LAYOUTS);
         }
         let devices = devices.iter().map(String::as_str).collect();
@@ -688,7 +690,7 @@ impl ImpactAnalyzer<'_> {
 
     /// Whether a layer only gains or loses MIG layouts. The labels of the nodes then tell the rest.
     fn keeps_partitions(&self, values: &Object, field: &Field) -> bool {
-        values.file == gpu_values::FILE
+        *values.file == *gpu_values::FILE
             && gpu_values::is_of_layouts(field)
             && machines::repartitioned(self.before, self.after).is_empty()
     }

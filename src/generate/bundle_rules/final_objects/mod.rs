@@ -14,6 +14,7 @@ use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
 use crate::generate::lower::object::Document;
 use crate::generate::lower::passes::patches::Change;
+use crate::k8s::manifests::identity::ObjectKey;
 use crate::k8s::manifests::kinds::states_only_rules;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Manifest, Object};
@@ -24,7 +25,7 @@ use crate::rules::levels::Levels;
 use crate::rules::{self, has};
 use crate::support::base::compact::set_of;
 use crate::support::base::{Diagnostic, Severity, Span};
-use selection::{Identity, Selection};
+use selection::Selection;
 use verdict::Verdict;
 
 /// What the rules on the final objects need besides the compilation.
@@ -52,8 +53,8 @@ fn examine_selection(c: &mut Compilation, input: Input, selection: Selection) ->
         return selection.duplicates;
     }
 
-    let changed = set_of(changes.iter().map(|change| Identity::of(&change.before)));
-    let is_changed = |object: &Object| changed.contains(&Identity::of_object(object));
+    let changed = set_of(changes.iter().map(|change| ObjectKey::of(&change.before.value)));
+    let is_changed = |object: &Object| changed.contains(&ObjectKey::of_manifest(object));
     let design = c.design.clone();
     let read = |all: &[&Document]| {
         Manifest::generated(&design, all.iter().map(|document| &document.value), &is_changed)
@@ -186,18 +187,18 @@ impl Origins<'_> {
     }
 
     fn document(&self, object: &Object) -> Option<&Document> {
-        let identity = Identity::of_object(object);
-        self.documents.iter().copied().find(|document| Identity::of(document) == identity)
+        let identity = ObjectKey::of_manifest(object);
+        self.documents.iter().copied().find(|document| ObjectKey::of(&document.value) == identity)
     }
 
     /// The last patch that changed the value at a span, or else its object, or else the
     /// declaration.
     fn cause(&self, at: Span) -> Option<(Span, String)> {
         let object = self.manifest.object_at(at)?;
-        let (identity, document) = (Identity::of_object(object), self.document(object)?);
+        let (identity, document) = (ObjectKey::of_manifest(object), self.document(object)?);
 
         let mut changes =
-            self.changes.iter().filter(|change| Identity::of(&change.before) == identity);
+            self.changes.iter().filter(|change| ObjectKey::of(&change.before.value) == identity);
         let pointer = pointer_to(&object.root, at);
         let direct = changes.clone().rfind(|change| {
             change.before.value.pointer(&pointer) != document.value.pointer(&pointer)

@@ -8,33 +8,11 @@ use crate::generate::lower::artifacts::owner::MARK;
 use crate::generate::lower::artifacts::patch::is_applied;
 use crate::generate::lower::object::Document;
 use crate::generate::lower::passes::patches::Change;
+use crate::k8s::manifests::identity::ObjectKey;
+use crate::k8s::manifests::kinds;
 use crate::k8s::manifests::tree::{At as _, Tree};
-use crate::k8s::manifests::{Object, kinds};
 use crate::support::base::compact::{IntoMap as _, map_of, set_of};
 use crate::support::base::{Diagnostic, Severity, Span};
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Identity<'a> {
-    name: &'a str,
-    /// Empty for a cluster-wide object.
-    namespace: &'a str,
-    kind: &'a str,
-    group: &'a str,
-}
-
-impl<'a> Identity<'a> {
-    pub fn of(Document { value, kind, .. }: &'a Document) -> Self {
-        let [name, namespace] =
-            ["name", "namespace"].map(|key| value.at("metadata").string_of(key));
-        Self { name, namespace, kind, group: kinds::group_of(value.string_of("apiVersion")) }
-    }
-
-    pub fn of_object(object: &'a Object) -> Self {
-        let is_cluster_wide = kinds::is_cluster_wide(&object.api_version, &object.kind);
-        let namespace = if is_cluster_wide { "" } else { &object.home };
-        Self { name: &object.name, namespace, kind: &object.kind, group: object.group() }
-    }
-}
 
 pub(super) struct Selection<'a> {
     /// The objects as the declarations ask for them.
@@ -47,9 +25,9 @@ pub(super) struct Selection<'a> {
 }
 
 /// The jobs that only their users submit.
-fn templates(bundle: &Artifacts) -> BTreeMap<Identity<'_>, &Document> {
+fn templates(bundle: &Artifacts) -> BTreeMap<ObjectKey<'_>, &Document> {
     let documents = bundle.documents_under("users/").into_iter();
-    documents.map(|(_, document)| (Identity::of(document), document)).into_map()
+    documents.map(|(_, document)| (ObjectKey::of(&document.value), document)).into_map()
 }
 
 /// Only the final objects show which capabilities these namespaces admit.
@@ -61,8 +39,9 @@ fn with_capabilities(c: &Compilation) -> BTreeSet<&str> {
 impl<'a> Selection<'a> {
     /// The templates that a `pod` block changes, or whose namespace has declared limits.
     pub fn of_templates(c: &Compilation, bundle: &'a Artifacts, changes: &'a [Change]) -> Self {
-        let originals =
-            map_of(changes.iter().map(|change| (Identity::of(&change.before), &change.before)));
+        let originals = map_of(
+            changes.iter().map(|change| (ObjectKey::of(&change.before.value), &change.before)),
+        );
         let mut limited = with_capabilities(c);
         for kind in [kinds::LIMIT_RANGE, kinds::RESOURCE_QUOTA] {
             limited.extend(
@@ -87,7 +66,7 @@ impl<'a> Selection<'a> {
         let mut duplicates = Vec::new();
         let mut applied = BTreeMap::new();
         for (path, document) in bundle.documents_under("kubernetes/") {
-            let identity = Identity::of(document);
+            let identity = ObjectKey::of(&document.value);
             if is_applied(path, &document.value)
                 && let Some(first) = applied.insert(identity, document)
             {
@@ -97,7 +76,10 @@ impl<'a> Selection<'a> {
 
         // Of several changes to one object, the first one has the declared version.
         let mut originals = map_of(
-            changes.iter().rev().map(|change| (Identity::of(&change.before), &change.before)),
+            changes
+                .iter()
+                .rev()
+                .map(|change| (ObjectKey::of(&change.before.value), &change.before)),
         );
         let templates = templates(bundle);
         originals.retain(|identity, _| !templates.contains_key(identity));
@@ -115,7 +97,7 @@ impl<'a> Selection<'a> {
 
         for manifest in &c.manifests {
             for object in &manifest.objects {
-                let identity = Identity::of_object(object);
+                let identity = ObjectKey::of_manifest(object);
                 let home =
                     if object.is(kinds::NAMESPACE) { identity.name } else { identity.namespace };
                 namespaces.extend(tenants.get(home));
@@ -133,7 +115,7 @@ impl<'a> Selection<'a> {
             }
         }
 
-        let is_read_by_pods = |identity: &Identity| {
+        let is_read_by_pods = |identity: &ObjectKey| {
             identity.kind == kinds::PRIORITY_CLASS.kind && !namespaces.is_empty()
         };
         applied.retain(|identity, _| {
@@ -162,7 +144,7 @@ fn is_visible_to_neighbors(before: &Document, after: &Document) -> bool {
     before.kind != kinds::NAMESPACE.kind || !old.eq(new)
 }
 
-fn duplicate(Identity { kind, name, .. }: Identity, again: Span, generated: Span) -> Diagnostic {
+fn duplicate(ObjectKey { kind, name, .. }: ObjectKey, again: Span, generated: Span) -> Diagnostic {
     // Manifests commonly bring their Namespace, which is applied after the generated one.
     let severity = if kind == "Namespace" { Severity::Advice } else { Severity::Warning };
     Diagnostic::warning("AIC1618", format!("{kind} `{name}` is defined twice"))
