@@ -23,16 +23,27 @@ pub(crate) fn find<'a, T: Tree>(tree: &'a T, namespace: Option<&'a str>) -> Vec<
 /// The name of a Secret below `tree`, even of one that a pod only uses to pull its images.
 pub(crate) fn any_secret<T: Tree>(tree: &T) -> Option<&T> {
     let required = find(tree, None).into_iter().find(|target| target.kind == "Secret");
-    required.map(|target| target.name).or_else(|| listed_secret(tree))
+    required.map(|target| target.name).or_else(|| listed_secrets(tree).into_iter().next())
 }
 
-fn listed_secret<T: Tree>(tree: &T) -> Option<&T> {
+/// The names of all Secrets and ConfigMaps that the pods below `tree` read.
+pub(crate) fn data_names<T: Tree>(tree: &T) -> Vec<&str> {
+    let mut targets = find(tree, None);
+    targets.retain(|target| matches!(target.kind, "Secret" | "ConfigMap"));
+
+    let names = targets.into_iter().map(|target| target.name).chain(listed_secrets(tree));
+    names.map(Tree::string).collect()
+}
+
+fn listed_secrets<T: Tree>(tree: &T) -> Vec<&T> {
+    let mut names = Vec::new();
     for path in ["imagePullSecrets.*.name", "projected.sources.*.secret.name"] {
-        if let Some(name) = tree.find(path).pop() {
-            return Some(name);
-        }
+        names.extend(tree.find(path).into_iter().rev());
     }
-    tree.fields().map(|(_, value)| value).chain(tree.items()).find_map(listed_secret)
+    for child in tree.fields().map(|(_, value)| value).chain(tree.items()) {
+        names.extend(listed_secrets(child));
+    }
+    names
 }
 
 fn collect<'a, T: Tree>(tree: &'a T, home: Option<&'a str>, found: &mut Vec<Target<'a, T>>) {

@@ -11,8 +11,8 @@ use serde_json::Value;
 use super::Artifacts;
 use crate::generate::Compilation;
 use crate::generate::lower::needs::secrets::{Required, Use};
-use crate::k8s::manifests::Object;
-use crate::k8s::manifests::tree::At as _;
+use crate::k8s::manifests::identity::ObjectKey;
+use crate::k8s::manifests::{Object, references};
 use crate::language::design::{
     Component, Design, Protocol, Route, StorageId, Workload, WorkloadKind,
 };
@@ -176,22 +176,35 @@ fn manifest_line(object: &Object) -> Option<String> {
     Some(words([check, function, &object.home, &format!("{resource}/{name}")]))
 }
 
+/// Waits for a generated object. `None` if its kind has no state to wait for.
 fn object_line(claims: &Claims, object: &Value, required: &[Required]) -> Option<String> {
-    let group = object.at("apiVersion").as_str()?.rsplit_once('/').map_or("", |(group, _)| group);
-    let (function, resource) = reader(group, object.at("kind").as_str()?)?;
-    let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
-    let name = format!("{resource}/{}", object["metadata"]["name"].as_str()?);
+    let ObjectKey { name, namespace, kind, group } = ObjectKey::of(object);
+    let (function, resource) = reader(group, kind)?;
+    // A template for users has only a prefix.
+    if name.is_empty() {
+        return None;
+    }
 
-    let text = if required.is_empty() { String::new() } else { object.to_string() };
+    let needs = awaited_by(claims, object, required);
+    Some(words(["object", function, namespace, &format!("{resource}/{name}"), &needs]))
+}
+
+/// The user's Secrets and ConfigMaps without which an object cannot become ready.
+fn awaited_by(claims: &Claims, object: &Value, required: &[Required]) -> String {
+    if required.is_empty() {
+        return String::new();
+    }
+
+    let ObjectKey { namespace, group, .. } = ObjectKey::of(object);
     let is_gateway = matches!(group, "gateway.networking.k8s.io" | "cert-manager.io");
-    let needs = names(required, |entry| match entry.usage {
+    let read_by_pods = references::data_names(object);
+    names(required, |entry| match entry.usage {
         Use::Alertmanager | Use::Chart => false,
         Use::Storage(id) => claims.storages_of(object).contains(&id),
         Use::Certificate => is_gateway,
         Use::Login => is_gateway && entry.namespace == namespace,
-        Use::Pod => entry.namespace == namespace && text.contains(&format!("\"{}\"", entry.name)),
-    });
-    Some(words(["object", function, namespace, &name, &needs]))
+        Use::Pod => entry.namespace == namespace && read_by_pods.contains(&entry.name.as_str()),
+    })
 }
 
 fn request_line(design: &Design, route: &Route, required: &[Required]) -> String {
