@@ -14,7 +14,7 @@ use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::names::list_of;
 use crate::support::base::{Diagnostic, Report, Severity, Span};
 use caller::{Blocked, Caller};
-use edit::ReachesEdit;
+use edit::{List, ReachesEdit};
 
 pub static RULE: Rule = Rule {
     code: "AIC1913",
@@ -86,8 +86,10 @@ fn diagnostic(cx: &Context, workload: &Workload, findings: &[Finding]) -> Diagno
     }
 
     // The edit is offered only if it solves the whole problem.
-    if steps.is_empty() {
-        diagnostic = diagnostic.fix_all(edit.insertions(&workload.at));
+    if steps.is_empty()
+        && let Some(insertions) = edit.insertions(&workload.at)
+    {
+        diagnostic = diagnostic.fix_all(insertions.into_iter().map(|new| (Some(new.at), new.text)));
     }
     if let Some(block) = edit.block() {
         let step = match workload.at.set("reaches") {
@@ -114,9 +116,11 @@ fn describe(cx: &Context, blocked: &Blocked) -> String {
 fn remedy(cx: &Context, blocked: &Blocked, edit: &mut ReachesEdit) -> Option<String> {
     let design = cx.design;
     match blocked {
-        Blocked::Workload(id) => edit.add("workloads", reference(design.workloads[*id].at.path())),
+        Blocked::Workload(id) => {
+            edit.add(List::Workloads, reference(design.workloads[*id].at.path()))
+        }
         Blocked::Route { workload: Some(id), service, .. } => {
-            edit.add("workloads", reference(design.workloads[*id].at.path()));
+            edit.add(List::Workloads, reference(design.workloads[*id].at.path()));
             return Some(format!(
                 "connect to `{service}` instead of the gateway, except in URLs for browsers"
             ));
@@ -133,16 +137,16 @@ fn remedy(cx: &Context, blocked: &Blocked, edit: &mut ReachesEdit) -> Option<Str
                     and list it in `reaches.addons`"
                 ));
             };
-            edit.add("addons", reference(addon.at.path()));
+            edit.add(List::Addons, reference(addon.at.path()));
         }
-        Blocked::Address(address) => edit.add("networks", range_of(cx, *address).to_string()),
+        Blocked::Address(address) => edit.add(List::Networks, range_of(cx, *address).to_string()),
         Blocked::Name(name) => {
             if !design.cluster.has_cilium()
                 || design.cluster.distribution.has(Capability::ManagedCilium)
             {
                 return Some(format!("add the addresses of `{name}` to `reaches.networks`"));
             }
-            edit.add("names", format!("\"{name}\""));
+            edit.add(List::Names, format!("\"{name}\""));
         }
     }
     None

@@ -69,37 +69,40 @@ fn check(cx: &Context, report: &mut Report) {
         );
     }
     check_egress(cx, report);
+    check_proxy(cx, report);
 }
 
 fn check_egress(cx: &Context, report: &mut Report) {
     for source in cx.design.reachers() {
-        let case = (
-            !source.reaches.names.iter().all(|name| {
-                is_name(name.strip_prefix("**.").or(name.strip_prefix("*.")).unwrap_or(name))
-            }),
-            "reaches.names",
-            "has an invalid DNS name in `reaches.names`",
+        if source.reaches.names.iter().all(|name| is_destination(name)) {
+            continue;
+        }
+
+        let kind = if source.workload.is_some() { "workload" } else { "queue" };
+        let message =
+            format!("{kind} `{}` has an invalid DNS name in `reaches.names`", source.name);
+        let diagnostic = RULE.diagnostic(message).at(source.at.field("reaches.names"), "here").help(
             "use a name such as `\"hub.example.com\"` or `\"*.example.com\"`; put IP addresses in \
             `networks`",
         );
-        let kind = if source.workload.is_some() { "workload" } else { "queue" };
-        INVALID_EGRESS_NAME.report_first(
-            &format!("{kind} `{}`", source.name),
-            |field| source.at.field(field),
-            &[case],
-            report,
-        );
+        report.push(INVALID_EGRESS_NAME.tag(diagnostic));
     }
+}
+
+/// A DNS name, which can start with `*.` for one label, or with `**.` for several.
+fn is_destination(text: &str) -> bool {
+    let name = text.strip_prefix("**.").or(text.strip_prefix("*."));
+    is_name(name.unwrap_or(text))
+}
+
+fn check_proxy(cx: &Context, report: &mut Report) {
     let cluster = &cx.design.cluster;
-    if let Some(proxy) = cluster.proxy.as_ref()
+    // The fields of an invalid declaration have placeholder values.
+    if let Some(proxy) = &cluster.proxy
         && cluster.sound
     {
-        INVALID_PROXY_VALUE.report_first(
-            "the proxy",
-            |field| cluster.at.field(field),
-            &proxy_cases(proxy),
-            report,
-        );
+        let at = |field: &str| cluster.at.field(field);
+        INVALID_PROXY_VALUE.report_first("the proxy", at, &proxy_cases(proxy), report);
     }
 }
 

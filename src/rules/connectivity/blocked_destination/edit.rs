@@ -5,53 +5,93 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::language::design::Origin;
 use crate::support::base::Span;
 
-/// The source text of new list entries, by field.
+/// A list of the `reaches` block.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum List {
+    Addons,
+    Names,
+    Networks,
+    Workloads,
+}
+
+impl List {
+    fn field(self) -> &'static str {
+        match self {
+            Self::Addons => "addons",
+            Self::Names => "names",
+            Self::Networks => "networks",
+            Self::Workloads => "workloads",
+        }
+    }
+
+    /// Whether the declaration sets this list.
+    fn is_written(self, at: &Origin) -> bool {
+        self.value(at).is_some()
+    }
+
+    fn value(self, at: &Origin) -> Option<Span> {
+        at.set(&format!("reaches.{}=", self.field()))
+    }
+
+    /// The position before the first item. A computed list has none: its items have its own span.
+    fn start(self, at: &Origin) -> Option<Span> {
+        let first = at.set(&format!("reaches.{}=[0]", self.field()))?;
+        (Some(first) != self.value(at)).then_some(Span { end: first.start, ..first })
+    }
+}
+
+/// New source text, and where it goes.
+pub(super) struct Insertion {
+    pub at: Span,
+    pub text: String,
+}
+
+/// The source text of the new entries of each list.
 #[derive(Default)]
-pub(super) struct ReachesEdit(BTreeMap<&'static str, BTreeSet<String>>);
+pub(super) struct ReachesEdit(BTreeMap<List, BTreeSet<String>>);
 
 impl ReachesEdit {
-    pub fn add(&mut self, field: &'static str, entry: String) {
-        self.0.entry(field).or_default().insert(entry);
+    pub fn add(&mut self, list: List, entry: String) {
+        self.0.entry(list).or_default().insert(entry);
     }
 
     /// A block with only the new entries, or `None` if there are none.
     pub fn block(&self) -> Option<String> {
-        let fields = Vec::from_iter(self.0.keys().map(|field| self.assignment(field)));
+        let fields = Vec::from_iter(self.0.keys().map(|list| self.assignment(*list)));
         (!fields.is_empty()).then(|| format!("reaches {{ {} }}", fields.join(", ")))
     }
 
-    fn entries(&self, field: &str) -> String {
-        Vec::from_iter(self.0[field].iter().map(String::as_str)).join(", ")
+    fn entries(&self, list: List) -> String {
+        Vec::from_iter(self.0[&list].iter().map(String::as_str)).join(", ")
     }
 
-    fn assignment(&self, field: &str) -> String {
-        format!("{field} = [{}]", self.entries(field))
+    fn assignment(&self, list: List) -> String {
+        format!("{} = [{}]", list.field(), self.entries(list))
     }
 
-    /// The insertions into the declaration. A span is `None` if the source has no suitable place,
-    /// as for a list that is computed.
-    pub fn insertions(&self, at: &Origin) -> Vec<(Option<Span>, String)> {
+    /// The insertions into the declaration. `None` if one of them has no place in the source.
+    pub fn insertions(&self, at: &Origin) -> Option<Vec<Insertion>> {
         if at.set("reaches").is_none() {
-            let block = self.block().unwrap_or_default();
-            return vec![(after_last_field(at, ""), format!("\n  {block}"))];
+            let text = format!("\n  {}", self.block().unwrap_or_default());
+            return Some(vec![Insertion { at: after_last_field(at, "")?, text }]);
         }
 
         let mut insertions = Vec::new();
         let mut new_fields = String::new();
-        for field in self.0.keys() {
-            let Some(value) = at.set(&format!("reaches.{field}=")) else {
-                new_fields += &format!(", {}", self.assignment(field));
-                continue;
-            };
-            let first = at.set(&format!("reaches.{field}=[0]")).filter(|first| *first != value);
-            let start = first.map(|first| Span { end: first.start, ..first });
-            insertions.push((start, format!("{}, ", self.entries(field))));
+        for list in self.0.keys().copied() {
+            if list.is_written(at) {
+                let text = format!("{}, ", self.entries(list));
+                insertions.push(Insertion { at: list.start(at)?, text });
+            } else {
+                new_fields += &format!(", {}", self.assignment(list));
+            }
         }
 
+        // All new lists go to one position, so they must be one insertion.
         if !new_fields.is_empty() {
-            insertions.push((after_last_field(at, "reaches."), new_fields));
+            insertions.push(Insertion { at: after_last_field(at, "reaches.")?, text: new_fields });
         }
-        insertions
+        Some(insertions)
     }
 }
 
