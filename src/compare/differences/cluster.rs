@@ -153,8 +153,9 @@ impl<'a> MetricDiff<'a> {
 
     fn storage(&mut self) {
         for (name, pair) in self.pair_by_name(|plan| &plan.storage) {
-            let bytes =
-                pair.map(|storage| storage.and_then(|storage| storage.usable_bytes).unwrap_or(0.0));
+            let bytes = pair.map(|storage| {
+                storage.and_then(|storage| storage.usable_bytes).unwrap_or(0) as f64
+            });
             let is_small = bytes.iter().all(|bytes| *bytes < 1e13);
             let (factor, unit) = if is_small { (1e9, "GB") } else { (1e12, "TB") };
             self.diff_numbers(
@@ -243,11 +244,11 @@ fn gpus(plan: &Plan) -> i64 {
 }
 
 fn kilowatts(plan: &Plan) -> i64 {
-    (plan.racks.iter().filter_map(|rack| rack.power_w).sum::<f64>() / 1000.0).round() as i64
+    (plan.racks.iter().filter_map(|rack| rack.power_w).sum::<u64>() as f64 / 1000.0).round() as i64
 }
 
 fn oversubscription(fabric: &Fabric) -> Option<String> {
-    let (down, up) = fabric.oversubscription?;
+    let [down, up] = fabric.oversubscription?;
     Some(format!("{down}:{up}"))
 }
 

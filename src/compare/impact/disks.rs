@@ -15,7 +15,7 @@ impl Disks {
     fn are_like(&self, other: &Self) -> bool {
         self.role == other.role
             && (self.bus == other.bus || self.bus.is_none() || other.bus.is_none())
-            && (self.bytes - other.bytes).abs() <= 0.05 * other.bytes
+            && self.bytes.abs_diff(other.bytes) <= other.bytes / 20
             && (self.role != DiskRole::Osds || self.name == other.name)
     }
 }
@@ -29,7 +29,7 @@ impl fmt::Display for Disks {
             DiskRole::StripedFileSystem => "a striped file system".into(),
         };
         let bus = self.bus.as_deref().unwrap_or("disks");
-        write!(f, "{} × {:.0} GB {bus} as {role}", self.count, self.bytes / 1e9)
+        write!(f, "{} × {:.0} GB {bus} as {role}", self.count, self.bytes as f64 / 1e9)
     }
 }
 
@@ -142,7 +142,7 @@ fn of_script(storage: &Storage, file: &str, text: &str) -> Option<Disks> {
         name: task.name.into(),
         role: if task.is_striped { DiskRole::StripedFileSystem } else { role },
         bus: None,
-        bytes: task.smallest.parse::<f64>().ok()? / 0.95,
+        bytes: (task.smallest.parse::<f64>().ok()? / 0.95).round() as u64,
         count: task.count.parse().ok()?,
     })
 }

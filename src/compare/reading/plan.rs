@@ -7,6 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Deserialize;
 
 use super::flat_map::FlatMap;
+pub(crate) use crate::generate::lower::plan::format::{
+    Cluster, Disks, Fabric, Gateway, Material, Pods, Pool, Queue, Rack, Route, SinglePoints,
+    Storage, Volume, Workload,
+};
 use crate::k8s::manifests::pods::quantity;
 use crate::language::design::Capability;
 use crate::language::design::{Distribution, Existing, Extra, HostRole, Profile, Word as _};
@@ -49,40 +53,6 @@ pub struct Plan {
     pub single_points_of_failure: Option<Vec<SinglePoints>>,
 }
 
-/// Devices of one kind whose failures stop the same things.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-#[non_exhaustive]
-#[allow(missing_docs, reason = "the fields are documented in docs/reference/formats.md")]
-pub struct SinglePoints {
-    pub kind: String,
-    pub fabric: Option<String>,
-    pub count: usize,
-    pub devices: Vec<String>,
-    pub stops: Vec<String>,
-}
-
-/// An ingress gateway.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-#[allow(missing_docs, reason = "the fields are documented in docs/reference/formats.md")]
-pub struct Gateway {
-    pub name: String,
-    pub routes: Vec<Route>,
-}
-
-/// An exposed port.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-pub struct Route {
-    /// The workload that exposes the port.
-    pub workload: String,
-    pub(crate) host: Option<String>,
-    pub(crate) path: Option<String>,
-    pub(crate) auth: String,
-    pub(crate) port: Option<i64>,
-}
-
 /// A plan item that has a name.
 pub trait Named {
     fn name(&self) -> &str;
@@ -100,13 +70,7 @@ macro_rules! named {
 
 named! { Pool Fabric Queue Storage }
 
-#[derive(Debug, Default, Deserialize)]
-pub struct Cluster {
-    pub name: String,
-    pub kubernetes: String,
-    pub distribution: String,
-}
-
+/// Unlike the other records, it is not that of the writer, whose maps would take too much memory.
 #[derive(Debug, Deserialize)]
 pub struct Host {
     pub name: String,
@@ -138,133 +102,12 @@ pub struct Host {
     pub(crate) addons: FlatMap,
 }
 
-#[derive(Debug, Deserialize)]
-pub struct Pool {
-    pub name: String,
-    pub hosts: usize,
-    pub gpus: usize,
-    pub(crate) gpu: Option<String>,
-    /// Empty in plans before 0.7.0.
-    #[serde(default)]
-    pub(crate) selector: BTreeMap<String, String>,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Fabric {
-    #[serde(default)]
-    kind: String,
-    pub name: String,
-    pub tiers: Vec<Tier>,
-    pub cables: Vec<Cables>,
-    pub oversubscription: Option<(f64, f64)>,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Tier {
-    pub tier: String,
-    pub model: String,
-    pub switches: i64,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Cables {
-    pub count: i64,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Queue {
-    pub name: String,
-    pub pool: Option<String>,
-    pub gpus: Option<i64>,
-    pub(crate) cohort: Option<String>,
-    pub namespace: Option<String>,
-    #[serde(default)]
-    other_namespaces: Vec<String>,
-}
-
 impl Queue {
     /// The oldest plans name none, and their queue has the namespace of its own name.
     pub(crate) fn namespaces(&self) -> impl Iterator<Item = &str> {
         let first = self.namespace.as_ref().unwrap_or(&self.name);
         std::iter::once(first).chain(&self.other_namespaces).map(String::as_str)
     }
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Workload {
-    pub name: String,
-    pub kind: String,
-    /// The kind of its controller.
-    #[serde(default)]
-    pub(crate) object: String,
-    pub queue: Option<String>,
-    pub namespace: Option<String>,
-    #[serde(default)]
-    pub checkpoint: Option<Checkpoint>,
-    pub pods: Vec<Pods>,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Checkpoint {
-    pub write_s: Option<f64>,
-    pub every_s: Option<f64>,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Pods {
-    pub count: usize,
-    #[serde(default)]
-    pub requests: BTreeMap<String, String>,
-    #[serde(default)]
-    pub placed: Vec<String>,
-    #[serde(default)]
-    pub(crate) claims: BTreeMap<String, String>,
-    #[serde(default)]
-    pub(crate) candidates: Vec<String>,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Storage {
-    pub name: String,
-    pub usable_bytes: Option<f64>,
-    /// `None` in plans before 0.9.0, and for other storage than Ceph.
-    pub(crate) reserve_percent: Option<i64>,
-    #[serde(default)]
-    pub(crate) kind: String,
-    /// Empty in plans before 0.6.0.
-    #[serde(default)]
-    pub(crate) disks: Vec<DiskGroup>,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Volume {
-    pub name: String,
-    pub on: String,
-    #[serde(default)]
-    pub paths: Vec<Way>,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Way {
-    pub workload: String,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Material {
-    pub class: String,
-    pub model: String,
-    pub count: i64,
-}
-
-#[derive(Debug, Deserialize)]
-pub struct Rack {
-    pub name: String,
-    pub(crate) height_u: Option<i64>,
-    pub power_w: Option<f64>,
-    /// `None` in plans before 0.9.0, and for a rack without `power`.
-    pub(crate) power_limit_w: Option<f64>,
-    #[serde(default)]
-    pub lower_bounds: Vec<String>,
 }
 
 impl Cluster {
@@ -478,22 +321,4 @@ impl Fabric {
     pub(crate) fn is_ethernet(&self) -> bool {
         matches!(&*self.kind, "ethernet" | "roce")
     }
-}
-
-/// The hosts that have equal disks in `plan.json`.
-#[derive(Debug, Deserialize)]
-pub(crate) struct DiskGroup {
-    #[serde(flatten)]
-    pub disks: Disks,
-    pub hosts: Vec<String>,
-}
-
-#[derive(Clone, Debug, PartialEq, Deserialize)]
-pub(crate) struct Disks {
-    pub name: String,
-    pub role: DiskRole,
-    /// Older scripts looked only for NVMe disks, whatever the design said, so theirs is unknown.
-    pub bus: Option<String>,
-    pub bytes: f64,
-    pub count: usize,
 }

@@ -170,8 +170,8 @@ struct Job<'a> {
 /// and the time in which the files must stay unchanged.
 pub(super) fn seconds(workload: &Workload) -> Option<u64> {
     let checkpoint = workload.checkpoint.as_ref()?;
-    let planned = checkpoint.every_s.unwrap_or(0.0) + checkpoint.write_s.unwrap_or(0.0);
-    Some(planned.ceil() as u64 + 300)
+    let planned = checkpoint.every_s.unwrap_or(0).saturating_add(checkpoint.write_s.unwrap_or(0));
+    Some(planned.saturating_add(300))
 }
 
 fn longest_wait(jobs: &[Job], hosts: &[&Host]) -> Option<u64> {

@@ -5,8 +5,8 @@ use super::{Rollout, Task, listed_names, select};
 use crate::compare::reading::plan::Rack;
 use crate::support::base::compact::{map_of, set_of};
 
-fn kilowatts(watts: f64) -> String {
-    format!("{}kW", (watts / 100.0).round() / 10.0)
+fn kilowatts(watts: u64) -> String {
+    format!("{}kW", (watts as f64 / 100.0).round() / 10.0)
 }
 
 /// What a rack must offer. A plan of an older release has no limit for the power.

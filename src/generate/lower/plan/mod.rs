@@ -25,8 +25,15 @@ use crate::support::base::{Rational, Table};
 
 pub(crate) mod charts;
 mod dra;
+pub(crate) mod format;
 pub(crate) mod machines;
 pub(super) mod rails;
+
+use format::{
+    Bottlenecks, Cables, Checkpoint, Cluster, DiskGroup, Disks, Fabric, FabricFigures, Gateway,
+    Gbps, Material, Pods, Pool, Queue, Rack, Route, SinglePoints, Storage, StoragePath, SwitchLoss,
+    Tier, Volume, Workload,
+};
 
 /// Writes `plan.json`.
 ///
@@ -56,7 +63,7 @@ pub struct Plan<'a> {
     format: u32,
     /// The minor version whose defaults the bundle has.
     aic: String,
-    cluster: Cluster<'a>,
+    cluster: Cluster<&'a str>,
     /// Whether the bundle installs nothing.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     layer: bool,
@@ -68,27 +75,27 @@ pub struct Plan<'a> {
     #[serde(serialize_with = "hosts")]
     hosts: &'a Compilation,
     machines: Vec<machines::Machine>,
-    pools: Vec<Pool<'a>>,
-    fabrics: Vec<Fabric<'a>>,
-    queues: Vec<Queue<'a>>,
+    pools: Vec<Pool<&'a str>>,
+    fabrics: Vec<Fabric<&'a str>>,
+    queues: Vec<Queue<&'a str>>,
     /// The pools of each ResourceFlavor.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     flavors: BTreeMap<String, BTreeSet<String>>,
     #[serde(serialize_with = "workloads")]
     workloads: &'a Compilation,
-    storage: Vec<Storage<'a>>,
-    volumes: Vec<Volume<'a>>,
-    bill_of_materials: Vec<Material>,
+    storage: Vec<Storage<&'a str>>,
+    volumes: Vec<Volume<&'a str>>,
+    bill_of_materials: Vec<Material<&'a str>>,
     expected: Vec<Expected<'a>>,
-    racks: Vec<Rack<'a>>,
+    racks: Vec<Rack<&'a str>>,
     appliances: Vec<Appliance<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    gateways: Vec<serde_json::Value>,
+    gateways: Vec<Gateway>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     charts: Vec<charts::Chart>,
     #[serde(skip_serializing_if = "Option::is_none")]
     admission_plugins: Option<&'static str>,
-    single_points_of_failure: Vec<serde_json::Value>,
+    single_points_of_failure: Vec<SinglePoints>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     rail_layouts: Vec<rails::RailLayout<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -98,33 +105,41 @@ pub struct Plan<'a> {
     choices: &'a [Choice],
 }
 
-/// The groups of devices that cause an outage. Only the first devices of a group are named.
-fn single_points(c: &Compilation) -> Vec<serde_json::Value> {
+/// The groups of devices that cause an outage.
+fn single_points(c: &Compilation) -> Vec<SinglePoints> {
     let group = |point: &SinglePoint| {
         // A review compares these lists between two bundles.
         let stops = point.outages.iter().filter(|effect| !effect.follows_api);
-        serde_json::json!({
-            "kind": point.kind, "fabric": point.fabric.map(|id| &c.design.fabrics[id].name),
-            "count": point.count, "devices": point.devices,
-            "stops": Vec::from_iter(stops.map(|effect| &effect.subject)),
-        })
+        SinglePoints {
+            kind: point.kind.into(),
+            fabric: point.fabric.map(|id| c.design.fabrics[id].name.clone()),
+            count: point.count,
+            devices: point.devices.clone(),
+            stops: stops.map(|effect| effect.subject.clone()).collect(),
+        }
     };
     c.single_points().iter().map(group).collect()
 }
 
-fn gateway(design: &Design, gateway: &design::Gateway) -> serde_json::Value {
-    let route = |route: &design::Route| {
-        serde_json::json!({
-            "workload": route.workload.name, "service": route.service, "host": route.port.host,
-            "port": route.outer_port(), "path": route.port.path, "models": route.port.models,
-            "protocol": route.port.protocol, "auth": route.port.auth, "from": route.callers(),
-        })
+fn gateway(design: &Design, gateway: &design::Gateway) -> Gateway {
+    let route = |route: &design::Route| Route {
+        workload: route.workload.name.clone(),
+        service: route.service.to_string(),
+        host: route.port.host.clone(),
+        port: Some(route.outer_port()),
+        path: Some(route.port.path.clone()),
+        models: route.port.models.clone(),
+        protocol: route.port.protocol.as_str(),
+        auth: route.port.auth.as_str().into(),
+        from: route.callers().to_vec(),
     };
-    serde_json::json!({
-        "name": gateway.name, "controller": gateway.controller, "balancer": gateway.balancer,
-        "address": gateway.address(),
-        "routes": Vec::from_iter(design.routes_of(gateway).iter().map(route)),
-    })
+    Gateway {
+        name: gateway.name.clone(),
+        controller: gateway.controller.as_str(),
+        balancer: serde_json::json!(gateway.balancer),
+        address: serde_json::json!(gateway.address()),
+        routes: design.routes_of(gateway).iter().map(route).collect(),
+    }
 }
 
 /// A host that is not in a pool and is therefore not a Kubernetes node.
@@ -135,13 +150,6 @@ struct Appliance<'a> {
     rack: Option<&'a str>,
     bottom_u: Option<i64>,
     height_u: Option<i64>,
-}
-
-#[derive(Serialize)]
-struct Cluster<'a> {
-    name: &'a str,
-    kubernetes: &'a str,
-    distribution: &'a str,
 }
 
 #[derive(Serialize)]
@@ -188,233 +196,19 @@ struct Taint<'a> {
     effect: &'a str,
 }
 
-#[derive(Serialize)]
-struct Pool<'a> {
-    name: &'a str,
-    hosts: usize,
-    gpus: usize,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    gpu: Option<&'a str>,
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    selector: BTreeMap<&'a String, &'a String>,
-}
-
-#[derive(Serialize)]
-struct Fabric<'a> {
-    name: &'a str,
-    kind: &'a str,
-    topology: &'a str,
-    planes: i64,
-    tiers: Vec<TierCount<'a>>,
-    cables: Vec<Cables<'a>>,
-    oversubscription: [i64; 2],
-    injection_gbps: Gbps,
-    max_hops: i64,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    bisection_gbps: Option<Gbps>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    blocked_links: Option<u64>,
-    #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    domains: &'a [i64],
-    ports_free: i64,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    taper: Option<[i64; 2]>,
-    /// The number of host-to-host paths that share no cable.
-    disjoint_paths: i64,
-    /// The number of hosts that a host can reach on each rail.
-    #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    rail_reach: &'a [i64],
-    /// Hosts with one cable to the fabric.
-    single_cable_hosts: i64,
-    /// The worst single-switch failure in each tier.
-    loss_of_a_switch: Vec<Loss<'a>>,
-}
-
-#[derive(Serialize)]
-struct Loss<'a> {
-    tier: &'static str,
-    switch: &'a str,
-    hosts_cut_off: i64,
-    gpus_cut_off: i64,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    hosts_losing_rail: Option<i64>,
-    hosts_degraded: i64,
-    injection_gbps: Gbps,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    bisection_gbps: Option<Gbps>,
-    switches_that_cut_off: i64,
-}
-
-#[derive(Serialize)]
-struct TierCount<'a> {
-    tier: &'a str,
-    model: &'a str,
-    switches: i64,
-}
-
-#[derive(Serialize)]
-struct Cables<'a> {
-    from: &'a str,
-    to: &'a str,
-    count: i64,
-    gbps: u64,
-}
-
-/// A rate that is serialized as an integer if it has no fractional part.
-#[derive(Serialize)]
-#[serde(untagged)]
-enum Gbps {
-    Whole(i64),
-    Part(f64),
-}
-
-impl From<Rational> for Gbps {
-    fn from(rate: Rational) -> Self {
-        let value = rate * Rational::from_integer(8) / Rational::from_integer(1_000_000_000);
-        match value.to_integer().to_i64() {
-            Some(integer) if value.is_integer() => Self::Whole(integer),
-            _ => Self::Part(crate::support::base::quantity::to_f64(value)),
-        }
-    }
-}
-
-#[derive(Serialize)]
-struct Queue<'a> {
-    name: &'a str,
-    pool: Option<&'a str>,
-    gpus: Option<i64>,
-    borrow: i64,
-    lend: i64,
-    cohort: Option<&'a str>,
-    namespace: &'a str,
-    #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    other_namespaces: &'a [String],
-}
-
-#[derive(Serialize)]
-struct Workload<'a> {
-    name: &'a str,
-    kind: &'a str,
-    namespace: &'a str,
-    object: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    queue: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    checkpoint: Option<Checkpoint>,
-    pods: Vec<Pods<'a>>,
-}
-
-#[derive(Serialize)]
-struct Checkpoint {
-    every_s: Option<u64>,
-    /// The write time at the bottleneck of the path to the volume.
-    write_s: Option<u64>,
-}
-
-#[derive(Serialize)]
-struct Pods<'a> {
-    template: &'a str,
-    count: usize,
-    requests: BTreeMap<String, String>,
-    /// Devices allocated through DRA claims, keyed by their resource names in quotas.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    claims: BTreeMap<String, String>,
-    candidates: Vec<&'a str>,
-    placed: Vec<&'a str>,
-}
-
-#[derive(Serialize)]
-struct Storage<'a> {
-    name: &'a str,
-    kind: &'a str,
-    raw_bytes: Option<u64>,
-    usable_bytes: Option<u64>,
-    /// The part of the raw capacity that Ceph must keep free.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    reserve_percent: Option<i64>,
-    read_bytes_per_s: Option<u64>,
-    write_bytes_per_s: Option<u64>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    disks: Vec<HostDisks<'a>>,
-}
-
-/// The hosts of a storage that have equal disks.
-#[derive(Serialize)]
-struct HostDisks<'a> {
-    name: &'a str,
-    role: design::disks::DiskRole,
-    #[serde(flatten)]
-    disks: design::disks::Disks,
-    hosts: Vec<&'a str>,
-}
-
-fn host_disks<'a>(design: &'a Design, storage: &'a design::Storage) -> Vec<HostDisks<'a>> {
+fn host_disks<'a>(design: &'a Design, storage: &'a design::Storage) -> Vec<DiskGroup<&'a str>> {
     let Some((_, name)) = storage.on_disks() else { return Vec::new() };
     let role = design::disks::DiskRole::of(storage);
 
     let mut all = Vec::new();
     for group in design.disks_of(storage) {
         let hosts = group.hosts.iter().map(|host| &*design.hosts[*host].name).collect();
-        all.push(HostDisks { name, role, disks: group.facts, hosts });
+        let design::disks::Disks { bus, bytes, count, class, .. } = group.facts;
+        let (bus, bytes) = (Some(bus.as_str().into()), bytes.to_u64().unwrap_or(u64::MAX));
+        let disks = Disks { name: name.into(), role, bus, bytes, count };
+        all.push(DiskGroup { disks, class, hosts });
     }
     all
-}
-
-#[derive(Serialize)]
-struct Volume<'a> {
-    name: &'a str,
-    on: String,
-    bytes: Option<u64>,
-    /// The throughput available to each workload that mounts the volume.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    paths: Vec<StoragePath<'a>>,
-}
-
-/// The bottlenecks on the path from a workload to a volume.
-#[derive(Serialize)]
-struct StoragePath<'a> {
-    workload: &'a str,
-    transport: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    not_checked: Option<String>,
-    read_bytes_per_s: Option<u64>,
-    read_limit: Option<&'static str>,
-    write_bytes_per_s: Option<u64>,
-    write_limit: Option<&'static str>,
-}
-
-#[derive(Serialize)]
-struct Material {
-    class: &'static str,
-    model: String,
-    count: usize,
-}
-
-/// The totals of a rack. They exclude values missing from data sheets, and `lower_bounds` names the
-/// affected totals.
-#[derive(Serialize)]
-struct Rack<'a> {
-    name: &'a str,
-    height_u: i64,
-    used_u: i64,
-    power_w: u64,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    power_limit_w: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    estimated_power_w: Option<u64>,
-    heat_btu_h: u64,
-    airflow_cfm: u64,
-    weight_kg: f64,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    lower_bounds: Vec<&'static str>,
-    feeds: i64,
-    /// The load per feed if one feed fails.
-    feed_w: u64,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    feed_capacity_w: Option<u64>,
-    /// The current per phase if one feed fails.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    feed_amps: Option<f64>,
 }
 
 #[derive(Serialize)]
@@ -485,7 +279,7 @@ pub fn plan(c: &Compilation) -> Plan<'_> {
     }
 }
 
-fn pool<'a>(d: &'a Design, p: &'a design::Pool) -> Pool<'a> {
+fn pool<'a>(d: &'a Design, p: &'a design::Pool) -> Pool<&'a str> {
     let first = p.hosts.first().map(|h| &d.hosts[*h].system);
     let gpu = match first.and_then(|system| system.gpu_model()) {
         Some(gpu) if d.gpu_models(p).len() == 1 => Some(gpu.name.as_str()),
@@ -497,11 +291,11 @@ fn pool<'a>(d: &'a Design, p: &'a design::Pool) -> Pool<'a> {
         hosts: p.hosts.len(),
         gpus: p.hosts.iter().map(|h| d.hosts[*h].system.gpus().count()).sum(),
         gpu,
-        selector: p.selector.iter().collect(),
+        selector: p.selector.iter().map(|(key, value)| (key.as_str(), value.as_str())).into_map(),
     }
 }
 
-fn queue<'a>(d: &'a Design, q: &'a design::Queue) -> Queue<'a> {
+fn queue<'a>(d: &'a Design, q: &'a design::Queue) -> Queue<&'a str> {
     Queue {
         name: &q.name,
         pool: q.pools.first().map(|p| d.pools[*p].name.as_str()),
@@ -509,12 +303,12 @@ fn queue<'a>(d: &'a Design, q: &'a design::Queue) -> Queue<'a> {
         borrow: q.borrow,
         lend: q.lend,
         cohort: q.cohort.as_deref(),
-        namespace: q.default_namespace(),
-        other_namespaces: q.namespaces.get(1..).unwrap_or_default(),
+        namespace: Some(q.default_namespace()),
+        other_namespaces: q.namespaces.iter().skip(1).map(String::as_str).collect(),
     }
 }
 
-fn storage<'a>(c: &'a Compilation, s: &'a design::Storage) -> Storage<'a> {
+fn storage<'a>(c: &'a Compilation, s: &'a design::Storage) -> Storage<&'a str> {
     let d = &c.design;
     let f = planned_figures(d, &c.topology, s);
     Storage {
@@ -529,7 +323,7 @@ fn storage<'a>(c: &'a Compilation, s: &'a design::Storage) -> Storage<'a> {
     }
 }
 
-fn volume(c: &Compilation, id: VolumeId) -> Volume<'_> {
+fn volume(c: &Compilation, id: VolumeId) -> Volume<&str> {
     let d = &c.design;
     let v = &d.volumes[id];
     let s = &d.storages[v.storage];
@@ -548,22 +342,24 @@ fn storage_path<'a>(
     w: &'a design::Workload,
     s: &design::Storage,
     part: Option<usize>,
-) -> Option<StoragePath<'a>> {
+) -> Option<StoragePath<&'a str>> {
     let found = c.topology.intact(&c.design).workload_path(w, s, part)?;
     let [read, write] = path::narrowest(&found.steps);
     (!s.is_of_one_host()).then(|| StoragePath {
         workload: &w.name,
-        transport: found.transport.as_str().to_lowercase(),
-        not_checked: found.unchecked,
-        read_bytes_per_s: floor_u64(read.map(|(_, rate)| rate)),
-        read_limit: read.map(|(name, _)| name),
-        write_bytes_per_s: floor_u64(write.map(|(_, rate)| rate)),
-        write_limit: write.map(|(name, _)| name),
+        bottlenecks: Bottlenecks {
+            transport: found.transport.as_str().to_lowercase(),
+            not_checked: found.unchecked,
+            read_bytes_per_s: floor_u64(read.map(|(_, rate)| rate)),
+            read_limit: read.map(|(name, _)| name),
+            write_bytes_per_s: floor_u64(write.map(|(_, rate)| rate)),
+            write_limit: write.map(|(name, _)| name),
+        },
     })
 }
 
-fn material(m: &materials::Material) -> Material {
-    Material { class: m.class.as_str(), model: m.text(), count: m.count }
+fn material(m: &materials::Material) -> Material<&'static str> {
+    Material { class: m.class.as_str(), model: m.text(), count: m.count as i64 }
 }
 
 fn appliance(c: &Compilation, id: HostId) -> Option<Appliance<'_>> {
@@ -581,14 +377,14 @@ fn round_to_tenths(value: f64) -> f64 {
     (value * 10.0).round() / 10.0
 }
 
-fn rack<'a>(r: &'a design::Rack, load: &Load) -> Rack<'a> {
+fn rack<'a>(r: &'a design::Rack, load: &Load) -> Rack<&'a str> {
     let power = to_f64(load.power.value);
     let feed = power / (r.feeds - 1).max(1) as f64;
     Rack {
         name: &r.name,
-        height_u: r.height,
+        height_u: Some(r.height),
         used_u: load.units,
-        power_w: power.round() as u64,
+        power_w: Some(power.round() as u64),
         power_limit_w: r.power.map(|limit| to_f64(limit.value).round() as u64),
         estimated_power_w: load.estimated_power().map(|watts| to_f64(watts).round() as u64),
         heat_btu_h: load.heat().round() as u64,
@@ -714,7 +510,7 @@ fn taint(t: &NodeTaint) -> Taint<'_> {
     Taint { key: &t.key, value: t.value.as_deref(), effect: t.effect }
 }
 
-fn fabric(c: &Compilation, id: FabricId) -> Fabric<'_> {
+fn fabric(c: &Compilation, id: FabricId) -> Fabric<&str> {
     let (f, plan) = (&c.design.fabrics[id], &c.topology.fabrics[id]);
     let analysis = c.topology.analysis(&c.design, id);
     let ratio = |r: Rational| Some([r.numer().to_i64()?, r.denom().to_i64()?]);
@@ -725,25 +521,27 @@ fn fabric(c: &Compilation, id: FabricId) -> Fabric<'_> {
         planes: f.planes,
         tiers: tiers(plan),
         cables: cables(plan),
-        oversubscription: plan.ratio.and_then(ratio).unwrap_or([1, 1]),
-        injection_gbps: plan.injection.into(),
-        max_hops: plan.max_hops,
-        bisection_gbps: plan.bisection.map(Gbps::from),
-        blocked_links: Some(plan.blocked_links).filter(|links| *links > 0),
-        domains: &plan.domains,
-        ports_free: plan.ports_free,
-        taper: plan.taper.and_then(ratio),
-        disjoint_paths: analysis.disjoint_paths,
-        rail_reach: &analysis.rail_reach,
-        single_cable_hosts: analysis.single_cable,
-        loss_of_a_switch: analysis.losses.iter().map(|loss| loss_of(c, loss)).collect(),
+        oversubscription: Some(plan.ratio.and_then(ratio).unwrap_or([1, 1])),
+        figures: FabricFigures {
+            injection_gbps: plan.injection.into(),
+            max_hops: plan.max_hops,
+            bisection_gbps: plan.bisection.map(Gbps::from),
+            blocked_links: Some(plan.blocked_links).filter(|links| *links > 0),
+            domains: plan.domains.clone(),
+            ports_free: plan.ports_free,
+            taper: plan.taper.and_then(ratio),
+            disjoint_paths: analysis.disjoint_paths,
+            rail_reach: analysis.rail_reach.clone(),
+            single_cable_hosts: analysis.single_cable,
+            loss_of_a_switch: analysis.losses.iter().map(|loss| loss_of(c, loss)).collect(),
+        },
     }
 }
 
-fn tiers(plan: &FabricPlan) -> Vec<TierCount<'_>> {
+fn tiers(plan: &FabricPlan) -> Vec<Tier<&str>> {
     plan.tiers
         .iter()
-        .map(|(tier, model, switches)| TierCount {
+        .map(|(tier, model, switches)| Tier {
             tier: tier.as_str(),
             model: &model.name,
             switches: *switches,
@@ -751,15 +549,15 @@ fn tiers(plan: &FabricPlan) -> Vec<TierCount<'_>> {
         .collect()
 }
 
-fn cables(plan: &FabricPlan) -> Vec<Cables<'_>> {
+fn cables(plan: &FabricPlan) -> Vec<Cables> {
     let kinds = plan.cables.iter();
     kinds.map(|((from, to, gbps), count)| Cables { from, to, count: *count, gbps: *gbps }).collect()
 }
 
-fn loss_of<'a>(c: &'a Compilation, loss: &analysis::Loss) -> Loss<'a> {
-    Loss {
+fn loss_of(c: &Compilation, loss: &analysis::Loss) -> SwitchLoss {
+    SwitchLoss {
         tier: loss.tier.as_str(),
-        switch: &c.topology.switches[loss.switch].name,
+        switch: c.topology.switches[loss.switch].name.to_string(),
         hosts_cut_off: loss.hosts_cut,
         gpus_cut_off: loss.gpus_cut,
         hosts_losing_rail: Some(loss.hosts_losing_rail).filter(|hosts| *hosts > 0),
@@ -787,11 +585,11 @@ fn workload<'a>(
     c: &'a Compilation,
     w: &'a design::Workload,
     shapes: &'a [PodShape],
-) -> Workload<'a> {
+) -> Workload<&'a str> {
     Workload {
         name: &shapes[0].name,
         kind: w.word().as_str(),
-        namespace: shapes[0].namespace.as_deref().unwrap_or(&w.namespace),
+        namespace: Some(shapes[0].namespace.as_deref().unwrap_or(&w.namespace)),
         object: shapes[0].controller.kind(),
         queue: w.queue.map(|queue| c.design.queues[queue].name.as_str()),
         checkpoint: w.checkpoint().map(|config| checkpoint(c, w, config)),
@@ -809,7 +607,7 @@ fn checkpoint(c: &Compilation, w: &design::Workload, config: &design::Checkpoint
 }
 
 /// Groups the pods of a shape by template. A gang of one pod uses only the first template.
-fn pods<'a>(c: &'a Compilation, w: &design::Workload, shape: &'a PodShape) -> Vec<Pods<'a>> {
+fn pods<'a>(c: &'a Compilation, w: &design::Workload, shape: &'a PodShape) -> Vec<Pods<&'a str>> {
     let (first, rest) = shape.controller.templates();
     let mut out = match (&shape.template, first) {
         (Some(name), _) => vec![template(c, w, shape, name, |_| true)],
@@ -833,7 +631,7 @@ fn template<'a>(
     shape: &'a PodShape,
     name: &'a str,
     includes: impl Fn(usize) -> bool,
-) -> Pods<'a> {
+) -> Pods<&'a str> {
     let name_of = |host: &HostId| c.design.hosts[*host].name.as_str();
     let (claims, requests) = amounts(&c.design, workload, shape);
     let placed = shape.placed.iter().enumerate().filter(|(pod, _)| includes(*pod));
