@@ -137,3 +137,18 @@ fn json_diff(path: &str, old: &str, new: &str) -> Option<Vec<Field>> {
     let read = |text| serde_json::from_str(text).ok();
     path.ends_with(".json").then(|| Some(fields::compare(&read(old)?, &read(new)?)))?
 }
+
+/// Whether two versions of a configuration file differ only in comments.
+pub(crate) fn differs_in_comments(path: &str, [old, new]: [&str; 2]) -> bool {
+    let markers: &[&str] = match path.rsplit('.').next() {
+        Some("csv" | "json") => &[],
+        Some("cfg") => &["! "],
+        Some("xml") => &["<!-- "],
+        _ => &["# "],
+    };
+    let is_setting = |line: &&str| {
+        !line.trim().is_empty()
+            && !markers.iter().any(|marker| line.trim_start().starts_with(marker))
+    };
+    old.lines().filter(is_setting).eq(new.lines().filter(is_setting))
+}

@@ -9,6 +9,7 @@ pub(super) mod machines;
 pub(super) mod needs;
 pub mod objects;
 pub(super) mod rail_policies;
+pub(super) mod renames;
 pub(super) mod scripts;
 pub(super) mod subject;
 pub(super) mod tables;

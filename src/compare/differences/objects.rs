@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::blocks;
 use super::subject::Subject;
+use crate::compare::reading::host_of;
 use crate::k8s::manifests::bundled::{self, Object};
 use crate::k8s::manifests::identity::ObjectId;
 use crate::support::base::parallel;
@@ -116,12 +117,6 @@ impl<'a> File<'a> {
             _ => Cow::Borrowed(document),
         }
     }
-}
-
-/// Reads the host name from a document's first line, such as `# host: train-0; install as …`.
-pub(crate) fn host_of(document: &str) -> Option<&str> {
-    let first = document.trim_start().lines().next()?;
-    first.strip_prefix("# host: ")?.split([';', ' ']).next()
 }
 
 fn is_named(document: &str) -> bool {

@@ -1,6 +1,6 @@
 //! Recognizes a pool's script whose code has changed between releases, but whose task has not.
 
-use regex::Regex;
+use crate::compare::reading::scripts::DiskTask;
 
 /// Whether both versions of a file are a pool's script that does the same to a host.
 pub(crate) fn have_same_task(path: &str, old: &str, new: &str) -> bool {
@@ -31,43 +31,4 @@ fn stopped_units(script: &str) -> Vec<&str> {
         }
     }
     units
-}
-
-/// The settings of a disk script. Its file name says what it does with the disks.
-#[derive(PartialEq)]
-pub(crate) struct DiskTask<'a> {
-    pub name: &'a str,
-    pub bus: &'a str,
-    pub count: &'a str,
-    pub smallest: &'a str,
-    pub is_striped: bool,
-}
-
-impl<'a> DiskTask<'a> {
-    /// `None` if the hosts of the pool have different settings.
-    pub fn read(script: &'a str) -> Option<Self> {
-        let setting = |key: &str| script.lines().find_map(|line| line.strip_prefix(key));
-        let Some(name) = setting("name=") else { return Self::read_older(script) };
-
-        Some(Self {
-            name,
-            bus: setting("bus=").unwrap_or("nvme"),
-            count: setting("count=")?,
-            smallest: setting("smallest=")?,
-            is_striped: script.lines().last() == Some("mount_striped_disks"),
-        })
-    }
-
-    /// Up to 0.4.0, the settings were part of the commands.
-    fn read_older(script: &'a str) -> Option<Self> {
-        let find =
-            |pattern: &str| Some(Regex::new(pattern).ok()?.captures(script)?.get(1)?.as_str());
-        Some(Self {
-            name: find(r"(?:\nvgs |' /mnt/aic/|/60-aic-)([A-Za-z0-9_-]+)")?,
-            bus: "nvme",
-            count: find(r" -eq ([0-9]+) ")?,
-            smallest: find(r"\$2 > ([^ ]+) ")?,
-            is_striped: script.contains(" --stripes "),
-        })
-    }
 }

@@ -3,6 +3,7 @@
 use super::machines::is_renamed_rack;
 use crate::compare::Plan;
 use crate::compare::reading::CABLES;
+use crate::compare::reading::lists::{column_indices, columns, select};
 use std::net::Ipv4Addr;
 
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -12,7 +13,6 @@ use xxhash_rust::xxh3::xxh3_128;
 use super::fields::{Field, Path, Step};
 use crate::support::base::names::count_of;
 use crate::support::base::parallel;
-use crate::support::base::text::split_at_byte;
 
 /// A CSV table in the bundle.
 pub struct Table {
@@ -43,39 +43,6 @@ const TABLES: [Table; 2] = [
 
 /// A device, a port and an occurrence number, because an interface can have several addresses.
 type Key<'a> = (&'a str, &'a str, usize);
-
-/// Returns the cells of the named columns for each row. A missing column yields empty strings.
-pub fn columns<'a, const N: usize>(
-    text: &'a str,
-    names: [&'static str; N],
-) -> impl Iterator<Item = [&'a str; N]> {
-    let mut lines = text.lines();
-    let indices = column_indices(lines.next().unwrap_or(""), names);
-    let mut cells = Vec::new();
-    lines.map(move |line| select(line, indices, &mut cells))
-}
-
-/// Returns the cells of a line at `indices`. `cells` is a reusable buffer.
-fn select<'a, const N: usize>(
-    line: &'a str,
-    indices: [usize; N],
-    cells: &mut Vec<&'a str>,
-) -> [&'a str; N] {
-    let mut rest = line;
-    cells.clear();
-    while let Some((cell, after)) = split_at_byte(rest, b',') {
-        cells.push(cell);
-        rest = after;
-    }
-    cells.push(rest);
-    indices.map(|index| cells.get(index).copied().unwrap_or(""))
-}
-
-/// The index of each named column in the header, or `usize::MAX` if it is missing.
-fn column_indices<const N: usize>(header: &str, names: [&str; N]) -> [usize; N] {
-    let header: Vec<&str> = header.trim_start_matches('\u{feff}').split(',').collect();
-    names.map(|name| header.iter().position(|column| *column == name).unwrap_or(usize::MAX))
-}
 
 /// Counts the occurrences of `byte`. One-byte sums let the compiler use vector instructions.
 fn count_byte(text: &str, byte: u8) -> usize {

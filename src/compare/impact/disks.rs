@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use super::{Fact, creation, storage as facts};
-use crate::compare::differences::scripts::DiskTask;
+use crate::compare::reading::earlier;
 use crate::compare::{Plan, Side};
 use crate::language::design::disks::DiskRole;
 use crate::support::base::compact::map_of;
@@ -99,7 +99,7 @@ fn of_plan(storage: &Storage) -> BTreeMap<&str, Disks> {
     by_host
 }
 
-/// Before 0.6, only the scripts described the disks. `other` is the storage in the other bundle.
+/// `other` is the storage in the other bundle.
 fn of_bundle<'a>(
     side: &Side,
     plan: &'a Plan,
@@ -110,41 +110,7 @@ fn of_bundle<'a>(
         return of_plan(storage);
     }
 
-    let planned = of_plan(other);
-    let mut by_host = BTreeMap::new();
-    for path in side.paths.iter().filter(|path| path.ends_with(".sh")) {
-        let ["hosts", pool, file] = Vec::from_iter(path.split('/'))[..] else { continue };
-        let Some(disks) = side.read(path).and_then(|text| of_script(storage, file, &text)) else {
-            continue;
-        };
-
-        let hosts = plan.hosts.iter().filter(|host| host.pool == pool);
-
-        // Such a script had the disks of the first host, and failed on hosts with other disks.
-        let first = hosts.clone().find_map(|host| planned.get(&*host.name));
-        for host in hosts.filter(|host| planned.get(&*host.name) == first) {
-            by_host.insert(host.name.as_str(), disks.clone());
-        }
-    }
-    by_host
-}
-
-fn of_script(storage: &Storage, file: &str, text: &str) -> Option<Disks> {
-    let role = match (storage.kind.as_str(), file.split(['-', '.']).next()?) {
-        ("ceph", "osd") => DiskRole::Osds,
-        ("local_nvme", "lvm") => DiskRole::VolumeGroup,
-        ("local_nvme", "disks") => DiskRole::FileSystems,
-        _ => return None,
-    };
-    let task =
-        DiskTask::read(text).filter(|task| role == DiskRole::Osds || task.name == storage.name)?;
-    Some(Disks {
-        name: task.name.into(),
-        role: if task.is_striped { DiskRole::StripedFileSystem } else { role },
-        bus: None,
-        bytes: (task.smallest.parse::<f64>().ok()? / 0.95).round() as u64,
-        count: task.count.parse().ok()?,
-    })
+    earlier::disks_in_scripts(side, plan, storage, &of_plan(other))
 }
 
 /// A Ceph host whose zone or rack changes.

@@ -3,15 +3,11 @@
 //! The node's own interfaces have moved to the bridge `br-ex`, which Kubernetes NMState cannot
 //! change. Source: docs.redhat.com, "Kubernetes NMState Operator".
 
-use std::collections::BTreeMap;
-
 use serde_json::{Value, json};
 
 use super::{Fact, Impact};
 use crate::compare::Side;
-use crate::compare::differences::objects;
 use crate::compare::reading::plan::Plan;
-use crate::k8s::manifests::bundled;
 use crate::k8s::manifests::tree::Tree as _;
 
 const AGENT_CONFIG: &str = "cluster/agent-config.yaml";
@@ -61,35 +57,13 @@ pub(crate) fn is_file(path: &str) -> bool {
 }
 
 pub(crate) fn changes([old, new]: [&Side; 2], before: &Plan) -> Vec<HostChange> {
-    let (old, new) = (states(old), states(new));
+    let (old, new) = (old.network_states(is_file), new.network_states(is_file));
 
     let mut all = Vec::new();
     for host in &before.hosts {
         let (Some(old), Some(new)) = (old.get(&host.name), new.get(&host.name)) else { continue };
         if old != new {
             all.extend(compare(&host.name, host.address.as_deref().unwrap_or_default(), old, new));
-        }
-    }
-    all
-}
-
-/// The NMState document of each host.
-fn states(side: &Side) -> BTreeMap<String, Value> {
-    let parse = |path: &str, text: &str| bundled::parse(path, text).ok()?.into_iter().next();
-
-    let mut all = BTreeMap::new();
-    for path in side.paths.iter().filter(|path| is_file(path)) {
-        let text = side.read(path).unwrap_or_default();
-        for document in bundled::generated_documents(&text) {
-            let Some(object) = parse(path, document) else { continue };
-
-            let mut comments = document.lines().filter_map(objects::host_of);
-            if let Some(host) = comments.next() {
-                all.insert(host.to_owned(), Value::clone(&object.value));
-            }
-            for host in object.value["hosts"].items() {
-                all.insert(host.string_of("hostname").to_owned(), host["networkConfig"].clone());
-            }
         }
     }
     all

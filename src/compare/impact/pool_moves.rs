@@ -40,7 +40,7 @@ pub(crate) fn reboots<'a>(sides: [&Side; 2], [before, after]: [&'a Plan; 2]) -> 
         for name in names {
             let [old, path] = directories.each_ref().map(|directory| format!("{directory}{name}"));
             if let Some(fact) = impact::of_text(&path).filter(|fact| fact.impact == Impact::Reboot)
-                && settings(sides[0], &old) != settings(sides[1], &path)
+                && sides[0].settings(&old) != sides[1].settings(&path)
             {
                 reboots.extend(hosts.iter().map(|host| Reboot {
                     pools,
@@ -52,11 +52,4 @@ pub(crate) fn reboots<'a>(sides: [&Side; 2], [before, after]: [&'a Plan; 2]) -> 
         }
     }
     reboots
-}
-
-/// The lines of a file without comments. A pool that lacks the file has no such settings.
-fn settings(side: &Side, path: &str) -> Vec<String> {
-    let text = side.read(path).unwrap_or_default();
-    let lines = text.lines().filter(|line| !line.is_empty() && !line.trim_start().starts_with('#'));
-    lines.map(str::to_owned).collect()
 }

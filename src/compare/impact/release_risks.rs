@@ -24,7 +24,7 @@ pub(super) struct Risk {
 pub(super) fn risks(old: &Side, new: &Side, plan: &crate::compare::Plan) -> Vec<Risk> {
     let mut files =
         old.paths.union(&new.paths).filter(|path| BundlePath(path).is_under(Area::Install));
-    if files.all(|file| old.read(file) == new.read(file)) {
+    if files.all(|file| old.has_same(new, file)) {
         return Vec::new();
     }
     let (before, after) = (releases(old), releases(new));

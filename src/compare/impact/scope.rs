@@ -12,7 +12,6 @@ use super::Impact;
 use crate::compare::Side;
 use crate::compare::differences::fields::{Field, Step};
 use crate::compare::differences::subject::Subject;
-use crate::compare::differences::tables;
 use crate::compare::reading::plan::{Host, Plan, Volume, Workload};
 use crate::generate::lower::provision::{self, PlanFile};
 use crate::language::design::HostRole;
@@ -89,7 +88,7 @@ impl<'a> Scope<'a> {
             let [mut by_device, mut by_fabric]: [FxHashMap<&str, Vec<usize>>; 2] =
                 Default::default();
             let columns = ["fabric", "a_device", "a_port", "b_device", "b_port"];
-            for [fabric, a, a_port, b, b_port] in tables::columns(&text, columns) {
+            for [fabric, a, a_port, b, b_port] in text.columns(columns) {
                 for (device, host, port) in [(a, b, b_port), (b, a, a_port)] {
                     let Some(index) = self.by_name.get(host) else { continue };
                     // A host keeps working without the link of its BMC.

@@ -8,7 +8,6 @@ use serde_json::Value;
 
 use super::facts::{Facts, Guarantee, Permission};
 use super::world::{Object, World, entries, items, selects, text};
-use crate::support::base::bundle_path::{Area, BundlePath};
 
 /// Each of these built-in roles includes those before it.
 const BUILT_IN: [&str; 3] = ["view", "edit", "admin"];
@@ -136,23 +135,12 @@ fn add_role<'a>(
 }
 
 fn add_login(world: &World, facts: &mut Facts) {
-    for path in world
-        .side
-        .paths
-        .iter()
-        .filter(|path| BundlePath(path).is_under(Area::ControlPlane) && path.ends_with(".yaml"))
-    {
-        let text = world.side.read(path).filter(|text| text.contains("oidc-"));
-        // The comparison of the files reports invalid YAML.
-        for document in crate::k8s::manifests::bundled::parse(path, &text.unwrap_or_default())
-            .unwrap_or_default()
-        {
-            let mut options = BTreeMap::new();
-            find_options(&document.value, &mut options);
-            options.retain(|name, _| name.starts_with("oidc-"));
-            if !options.is_empty() {
-                facts.add("the login", Guarantee::Entries(options), &document);
-            }
+    for document in world.side.control_plane_documents() {
+        let mut options = BTreeMap::new();
+        find_options(&document.value, &mut options);
+        options.retain(|name, _| name.starts_with("oidc-"));
+        if !options.is_empty() {
+            facts.add("the login", Guarantee::Entries(options), &document);
         }
     }
 }

@@ -17,7 +17,7 @@ use super::facts::{Facts, Guarantee, Lost, Source, Topic};
 use super::grants::{API_SERVER, Direction, Grant, Grants, Peer, api_servers};
 use super::world::{NAMESPACE_NAME, Pods, World, entries, items, keys_of, selects, text};
 use crate::language::lang::builtins::offset_address;
-use crate::support::base::bundle_path::{Area, BundlePath, PLAN};
+use crate::support::base::bundle_path::PLAN;
 use crate::support::base::compact::set_of;
 use crate::support::base::names::matches;
 
@@ -506,21 +506,15 @@ impl End<'_, '_> {
 /// The subnets of the hosts and rails, and the ranges in the control plane's configuration.
 fn own_ranges(world: &World) -> BTreeSet<IpNet> {
     let mut all = set_of(world.plan.rail_ranges());
-    for path in world.side.paths.iter().filter(|path| {
-        BundlePath(path).is_under(Area::ControlPlane) && path.ends_with(".yaml")
-            || *path == "cluster/eksctl.yaml"
-    }) {
-        all.extend(
-            super::services::ranges(&json!(world.side.read(path)))
-                .into_iter()
-                .filter(|range| range.prefix_len() > 0),
-        );
+    for document in world.side.control_plane_documents() {
+        all.extend(super::services::ranges(&document.value));
     }
+    all.extend(world.side.eksctl_config().iter().flat_map(super::services::ranges));
+    // A default route or a listener on all addresses is no range of the cluster.
+    all.retain(|range| range.prefix_len() > 0);
 
     let table = world.side.list(List::Addresses);
-    for [address, prefix] in
-        crate::compare::differences::tables::columns(&table, ["address", "prefix_length"])
-    {
+    for [address, prefix] in table.columns(["address", "prefix_length"]) {
         all.extend(format!("{address}/{prefix}").parse().ok().as_ref().map(IpNet::trunc));
     }
     all

@@ -1,6 +1,6 @@
 //! The address of every remaining node, and the failures that etcd, volumes and gateways survive.
 
-use crate::compare::reading::List;
+use crate::compare::reading::earlier;
 use std::collections::BTreeMap;
 
 use super::event::Event;
@@ -102,7 +102,7 @@ pub fn renumbered(old: &World, new: &World) -> Option<Lost> {
     })
 }
 
-/// The node addresses of the old revision. Plans before 0.4.0 have none, but the address table has.
+/// The node addresses of the old revision.
 fn previous_addresses(old: &World, new: &World) -> BTreeMap<String, String> {
     let planned = old.plan.hosts.iter();
     let planned =
@@ -111,46 +111,5 @@ fn previous_addresses(old: &World, new: &World) -> BTreeMap<String, String> {
         return planned;
     }
 
-    let [before, after] = [old, new].map(|world| world.side.list(List::Addresses));
-    let sample = new.plan.hosts.iter().find_map(|host| host.address.as_deref());
-    let Some(row) = rows(&after).find(|row| Some(row.address) == sample) else {
-        return BTreeMap::new();
-    };
-
-    // A node without a planned address has that of its default route.
-    let mut routed = Vec::new();
-    for [network, gateway] in
-        crate::compare::differences::tables::columns(&before, ["network", "gateway"])
-    {
-        if !gateway.is_empty() && !routed.contains(&network) {
-            routed.push(network);
-        }
-    }
-    match &routed[..] {
-        [only] if matches!(&*old.plan.cluster.distribution, "k3s" | "rke2") => {
-            addresses_on(&before, only)
-        }
-        _ => addresses_on(&before, row.network),
-    }
-}
-
-/// The address of each device on one network of an address table.
-fn addresses_on(table: &str, network: &str) -> BTreeMap<String, String> {
-    let mut addresses = BTreeMap::new();
-    for row in rows(table).filter(|row| row.network == network) {
-        addresses.entry(row.device.to_owned()).or_insert_with(|| row.address.to_owned());
-    }
-    addresses
-}
-
-struct Row<'a> {
-    device: &'a str,
-    network: &'a str,
-    address: &'a str,
-}
-
-fn rows(table: &str) -> impl Iterator<Item = Row<'_>> {
-    let rows =
-        crate::compare::differences::tables::columns(table, ["device", "network", "address"]);
-    rows.map(|[device, network, address]| Row { device, network, address })
+    earlier::node_addresses([old.side, new.side], [old.plan, new.plan])
 }

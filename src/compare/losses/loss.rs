@@ -74,7 +74,7 @@ impl Loss {
             subject: "the comparison with the old revision".into(),
             message: "The old revision has errors, so its losses are not checked.".into(),
             line: None,
-            extent: checksum(&String::from_iter(files.filter_map(|path| new.read(path)))),
+            extent: new.checksum(files.map(String::as_str), checksum),
             accepted: None,
             change: None,
             topic: crate::compare::Topic::Other,

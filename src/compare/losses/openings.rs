@@ -6,7 +6,6 @@ use super::facts::Facts;
 use super::world::{self, Object, World, text};
 use super::{access, limits, privileges, routes, services};
 use crate::compare::differences::subject::Setting;
-use crate::compare::differences::tables;
 use crate::compare::impact::install_plan::added_effects;
 use crate::compare::reading::List;
 use crate::compare::{Change, ChangeKind, Comparison, Plan, Side};
@@ -149,7 +148,7 @@ fn restricts_all_pods(world: &World, namespace: &str) -> bool {
 fn of_flows(sides: [&Side; 2], before: &Plan) -> Vec<String> {
     let [old, new] = sides.map(|side| {
         let table = side.list(List::Flows);
-        let rows = tables::columns(&table, ["source", "destination", "ports", "reason"]);
+        let rows = table.columns(["source", "destination", "ports", "reason"]);
         set_of(rows.map(|row| row.map(|cell| cell.to_string())))
     });
     if old.is_empty() {

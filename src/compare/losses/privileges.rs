@@ -6,8 +6,6 @@ use serde_json::Value;
 
 use super::openings::LEVELS;
 use super::world::{Pods, World, descendants, items, text};
-use crate::k8s::manifests::bundled;
-use crate::support::base::bundle_path::{Area, BundlePath};
 use crate::support::base::names::{list_of, some_of};
 
 const GPU_TOLERATION: &str = "ExtendedResourceToleration";
@@ -43,13 +41,10 @@ pub fn gained([old, new]: &[World; 2]) -> Vec<String> {
 
 /// The position in [`LEVELS`] of the level that the API server's configuration enforces.
 fn default_level(world: &World) -> Option<usize> {
-    for path in world.side.paths.iter().filter(|it| BundlePath(it).is_under(Area::ControlPlane)) {
-        let file = world.side.read(path).filter(|it| it.contains("PodSecurityConfiguration"));
-        for document in bundled::parse(path, &file.unwrap_or_default()).unwrap_or_default() {
-            let mut values = descendants(&document.value).into_iter();
-            if let Some(config) = values.find(|value| value["kind"] == "PodSecurityConfiguration") {
-                return LEVELS.iter().position(|level| config["defaults"]["enforce"] == *level);
-            }
+    for document in world.side.control_plane_documents() {
+        let mut values = descendants(&document.value).into_iter();
+        if let Some(config) = values.find(|value| value["kind"] == "PodSecurityConfiguration") {
+            return LEVELS.iter().position(|level| config["defaults"]["enforce"] == *level);
         }
     }
     None

@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 use super::facts::{Backend, Facts, Guarantee};
 use super::services::{self, intersection, ranges};
 use super::world::{Object, World, entries, items, selects, text};
-use crate::compare::differences::tables;
 use crate::compare::reading::plan::Route;
 use crate::language::design::Auth;
 use crate::plan::flows::Reason;
@@ -218,7 +217,7 @@ fn client_names(world: &World) -> BTreeMap<String, String> {
         [(Reason::HOST_CLIENT, "the cluster's hosts"), (Reason::POD_CLIENT, "the cluster's pods")];
 
     let mut names = BTreeMap::new();
-    for [source, reason] in tables::columns(&table, ["source", "reason"]) {
+    for [source, reason] in table.columns(["source", "reason"]) {
         if let Some((_, name)) = labels.iter().find(|(known, _)| *known == reason) {
             let range = source.trim_start_matches("range ");
             names.insert(format!("clients in {range}"), (*name).to_owned());

@@ -11,13 +11,11 @@ use super::world::{World, descendants, items};
 use super::{Loss, extras, flows, openings, reruns};
 use crate::compare::differences::tables;
 use crate::compare::reading::releases::releases;
-use crate::compare::reading::{ADDRESSES, EKSCTL, List};
+use crate::compare::reading::{ADDRESSES, EKSCTL, List, TERRAFORM};
 use crate::compare::{Comparison, Side};
 use crate::support::base::bundle_path::PLAN;
 use crate::support::base::compact::map_of;
 use crate::support::versions::NODE_AUTOSCALER;
-
-const TERRAFORM: &str = "cluster/main.tf.json";
 
 impl Comparison {
     pub(crate) fn add_losses_of_upgrade(&mut self, sides: [&Side; 2]) -> Result<(), String> {
@@ -71,7 +69,7 @@ fn longhorn_tolerations(sides: [&Side; 2]) -> Option<Lost> {
     const VALUES: &str = "install/longhorn/values.yaml";
 
     let [deployed, planned] = sides.map(|side| {
-        let values: Value = serde_saphyr::from_str(&side.read(VALUES)?).ok()?;
+        let values = side.values("longhorn")?;
         Some(values["defaultSettings"]["taintToleration"].as_str()?.to_owned())
     });
     let (deployed, planned) = (deployed?, planned?);
@@ -107,8 +105,7 @@ fn billed_nodes(sides: [&Side; 2]) -> Vec<Lost> {
 
 /// How many nodes of each machine type a cloud can start.
 fn most_nodes(side: &Side) -> BTreeMap<String, u64> {
-    let terraform = side.read(TERRAFORM).and_then(|text| serde_json::from_str(&text).ok());
-    let config = side.eksctl_config().or(terraform).unwrap_or_default();
+    let config = side.eksctl_config().or_else(|| side.terraform_config()).unwrap_or_default();
 
     // An EKS node group grows only if an autoscaler runs.
     let has_autoscaler = releases(side).contains_key(NODE_AUTOSCALER.name);
@@ -150,7 +147,7 @@ fn forwarding_modes(worlds: &[World; 2]) -> Vec<Lost> {
 /// The mode of each Ethernet fabric with planned switches. Only routed switches have a loopback.
 fn modes<'a>(world: &World<'a>) -> BTreeMap<&'a str, &'static str> {
     let table = world.side.list(List::Addresses);
-    let rows = tables::columns(&table, ["network", "device"]);
+    let rows = table.columns(["network", "device"]);
     let routers = map_of(rows.filter_map(|[network, device]| {
         Some((network.strip_suffix("-loopbacks")?.to_owned(), device.to_string()))
     }));
@@ -158,7 +155,9 @@ fn modes<'a>(world: &World<'a>) -> BTreeMap<&'a str, &'static str> {
     let has_overlay = |switch: &str| {
         let prefix = format!("network/switches/{switch}.");
         let files = world.side.paths.iter().filter(|path| path.starts_with(&prefix));
-        files.filter_map(|path| world.side.read(path)).any(|it| it.to_lowercase().contains("vxlan"))
+        files
+            .filter_map(|path| world.side.try_read(path).ok()?)
+            .any(|it| it.to_lowercase().contains("vxlan"))
     };
 
     let fabrics = world.plan.fabrics.iter().filter(|it| it.is_ethernet() && !it.tiers.is_empty());

@@ -11,7 +11,6 @@ use super::facts::{Facts, Guarantee};
 use super::world::{Object, Pods, World, entries, items, selects, text};
 use crate::compare::impact::{amount, unquoted};
 use crate::k8s::manifests::kinds;
-use crate::support::base::compact::map_of;
 
 /// More PVCs of one StatefulSet say nothing new.
 const MOST_ORDINALS: u64 = 1000;
@@ -329,8 +328,7 @@ fn mounted(mount: &Value, is_writable: bool) -> Guarantee {
 }
 
 fn add_etcd_backup(world: &World, facts: &mut Facts) {
-    let Some(text) = world.side.read(BACKUP) else { return };
-    let settings = map_of(text.lines().filter_map(|line| line.split_once('=')));
+    let Some(settings) = world.side.backup_settings() else { return };
     let subject = "the etcd backup";
     facts.add(subject, Guarantee::Exists, BACKUP);
 

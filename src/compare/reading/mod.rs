@@ -1,16 +1,24 @@
-//! Reads a bundle on demand. Only this module knows where a bundle keeps what, and how older
-//! releases wrote it.
+//! Reads a bundle into types. Only this module knows where a bundle keeps what, and only `earlier`
+//! knows how earlier releases wrote it.
 
 #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI runs Helm"))]
 pub(crate) mod charts;
+pub(super) mod earlier;
+mod files;
 mod flat_map;
+pub(super) mod lists;
 pub(super) mod needs;
 pub(super) mod plan;
 pub(super) mod provenance;
 pub(crate) mod releases;
+pub(super) mod scripts;
 
+use crate::generate::lower::install::waits;
+use crate::generate::lower::kubernetes::node_selection::selector_file;
 use crate::k8s::manifests::kinds;
-use std::collections::BTreeSet;
+use crate::k8s::manifests::tree::Tree as _;
+use crate::support::base::compact::IntoMap as _;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -19,28 +27,18 @@ use crate::generate::lower::provision::{self, InstallPlan};
 use crate::k8s::manifests::bundled::{self, Object};
 use crate::support::base::Sources;
 use crate::support::base::bundle_path::{Area, BundlePath, PLAN};
+pub(super) use lists::{List, Listing};
 use plan::Plan;
 use provenance::Provenance;
 
 pub(super) const ADDRESSES: &str = "network/addresses.csv";
 pub(super) const BACKUP: &str = "control-plane/backup.conf";
 pub(super) const CABLES: &str = "network/cables.csv";
+pub(super) const TERRAFORM: &str = "cluster/main.tf.json";
 pub(super) const EKSCTL: &str = "cluster/eksctl.yaml";
 
 /// The file that contains the bundle's Flux Kustomizations.
 pub(super) const KUSTOMIZATIONS: &str = "install/flux/kustomizations.yaml";
-
-/// A CSV file of a bundle.
-#[derive(Clone, Copy)]
-pub(super) enum List {
-    Addresses,
-    Cables,
-    Flows,
-    Images,
-    Nics,
-    Parts,
-    Ports,
-}
 
 /// One of the two bundles in a comparison.
 pub struct Side<'a> {
@@ -51,11 +49,11 @@ pub struct Side<'a> {
 }
 
 impl Side<'_> {
-    pub(super) fn read(&self, path: &str) -> Option<String> {
+    fn read(&self, path: &str) -> Option<String> {
         if self.paths.contains(path) { self.texts.read(path) } else { None }
     }
 
-    /// Like [`Side::read`], but does not mistake an unreadable file for a missing file.
+    /// The text of a file, for `differences` to compare it. An unreadable file is an error.
     pub(super) fn try_read(&self, path: &str) -> Result<Option<String>, String> {
         let text = self.read(path);
         let is_lost = text.is_none() && self.paths.contains(path);
@@ -102,20 +100,6 @@ impl Side<'_> {
         self.json(provision::PATH)
     }
 
-    /// The text is empty if the bundle has no such list. It can be too large to keep.
-    pub(super) fn list(&self, list: List) -> String {
-        let path = match list {
-            List::Addresses => ADDRESSES,
-            List::Cables => CABLES,
-            List::Flows => "network/flows.csv",
-            List::Images => "images.csv",
-            List::Nics => "hosts/nics.csv",
-            List::Parts => "network/bom.csv",
-            List::Ports => "network/ports.csv",
-        };
-        self.read(path).unwrap_or_default()
-    }
-
     /// The GitOps controller that the bundle is written for.
     pub(super) fn controller(&self) -> &'static str {
         if self.paths.contains(KUSTOMIZATIONS) {
@@ -135,13 +119,72 @@ impl Side<'_> {
         }
 
         // The chart of a layer creates the policy, and its default has a driver.
-        let values = self.read(&values_file(crate::support::versions::GPU_OPERATOR.name));
-        let values = values.and_then(|text| serde_saphyr::from_str::<Value>(&text).ok());
+        let values = self.values(crate::support::versions::GPU_OPERATOR.name);
         values.is_some_and(|values| values["driver"]["enabled"] != false)
     }
 
     pub(super) fn kernel_arguments(&self, pool: &str) -> String {
         self.read(&format!("hosts/{pool}/kernel-cmdline")).unwrap_or_default()
+    }
+
+    pub(super) fn terraform_config(&self) -> Option<Value> {
+        serde_json::from_str(&self.read(TERRAFORM)?).ok()
+    }
+
+    /// The Helm values of a release that a script installs.
+    pub(super) fn values(&self, release: &str) -> Option<Value> {
+        serde_saphyr::from_str(&self.read(&values_file(release))?).ok()
+    }
+
+    /// The selector of a pool whose nodes are labelled without their names.
+    pub(super) fn node_selector(&self, pool: &str) -> Option<String> {
+        Some(self.read(&selector_file(pool))?.trim().to_owned())
+    }
+
+    /// The rows of `install/waits.tsv`.
+    pub(super) fn waits(&self) -> Vec<[String; 3]> {
+        self.read(waits::PATH).map_or(Vec::new(), |text| waits::read(&text))
+    }
+
+    /// `None` without a backup of etcd.
+    pub(super) fn backup_settings(&self) -> Option<BTreeMap<String, String>> {
+        let text = self.read(BACKUP)?;
+        let settings = text.lines().filter_map(|line| line.split_once('='));
+        Some(settings.map(|(key, value)| (key.to_owned(), value.to_owned())).into_map())
+    }
+
+    /// The documents that configure the control plane. The comparison of files reports invalid ones.
+    pub(super) fn control_plane_documents(&self) -> Vec<Object> {
+        let mut documents = Vec::new();
+        for path in &self.paths {
+            if BundlePath(path).is_under(Area::ControlPlane) && path.ends_with(".yaml") {
+                let text = self.read(path).unwrap_or_default();
+                documents.extend(bundled::parse(path, &text).unwrap_or_default());
+            }
+        }
+        documents
+    }
+
+    /// The NMState document of each host that one of the files configures.
+    pub(super) fn network_states(&self, is_file: fn(&str) -> bool) -> BTreeMap<String, Value> {
+        let parse = |path: &str, text: &str| bundled::parse(path, text).ok()?.into_iter().next();
+
+        let mut all = BTreeMap::new();
+        for path in self.paths.iter().filter(|path| is_file(path)) {
+            let text = self.read(path).unwrap_or_default();
+            for document in bundled::generated_documents(&text) {
+                let Some(object) = parse(path, document) else { continue };
+
+                if let Some(host) = document.lines().find_map(host_of) {
+                    all.insert(host.to_owned(), Value::clone(&object.value));
+                }
+                for host in object.value["hosts"].items() {
+                    let name = host.string_of("hostname").to_owned();
+                    all.insert(name, host["networkConfig"].clone());
+                }
+            }
+        }
+        all
     }
 
     pub(super) fn eksctl_config(&self) -> Option<Value> {
@@ -184,4 +227,10 @@ pub(super) fn default_among<'a>(classes: impl Iterator<Item = &'a Object>) -> Op
     let mut defaults = classes.filter(|class| kinds::is_default_class(&*class.value));
     let first = defaults.next()?;
     defaults.next().is_none().then(|| first.name())
+}
+
+/// Reads the host name from a document's first line, such as `# host: train-0; install as …`.
+pub(crate) fn host_of(document: &str) -> Option<&str> {
+    let first = document.trim_start().lines().next()?;
+    first.strip_prefix("# host: ")?.split([';', ' ']).next()
 }

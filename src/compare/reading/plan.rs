@@ -25,7 +25,7 @@ pub struct Plan {
     rail_networks: Vec<RailNetwork>,
     pub(crate) format: u32,
     /// The minor version that wrote the plan. Empty in plans before 0.12.0.
-    aic: String,
+    pub(super) aic: String,
     /// Empty in plans before 0.6.0.
     pub(crate) machines: Vec<crate::generate::lower::plan::machines::Machine>,
     pub(crate) dra_devices: Vec<DraDevices>,
@@ -37,7 +37,7 @@ pub struct Plan {
     /// Empty in plans before 0.8.0.
     pub(crate) existing: Vec<String>,
     /// `None` in plans before 0.13.0 that list no extras, and so have all of them.
-    extras: Option<Vec<String>>,
+    pub(super) extras: Option<Vec<String>>,
     pub cluster: Cluster,
     pub hosts: Vec<Host>,
     pub pools: Vec<Pool>,
@@ -188,16 +188,6 @@ impl Plan {
         self.extras.as_ref().is_none_or(|all| all.iter().any(|name| name == extra.as_str()))
     }
 
-    /// Whether the plan has an extra only because its release added all of them by default.
-    pub(crate) fn has_all_extras_unasked(&self) -> bool {
-        self.extras.is_none()
-    }
-
-    /// Whether the bundle has only sentences for the settings of hosts that it does not install.
-    pub(crate) fn lacks_site_settings(&self) -> bool {
-        matches!(&*self.aic, "" | "0.12")
-    }
-
     /// Whether the site takes over what the bundle of `before` has installed.
     pub(crate) fn becomes_layer(&self, before: &Plan) -> bool {
         self.is_layer && !before.is_layer && !before.cluster.name.is_empty()
@@ -211,13 +201,12 @@ impl Plan {
         self.storage.iter().find(|storage| storage.kind == "ceph")
     }
 
-    /// The pools whose pods attach to a network. For an older plan, these are all pools with rails.
+    /// The pools whose pods attach to a network.
     pub(crate) fn pools_on_rail(&self, path: &str) -> std::collections::BTreeSet<&str> {
         if let Some(network) = self.rail_networks.iter().find(|network| network.path == path) {
             return network.pools.iter().map(String::as_str).collect();
         }
-        let has_rails = |host: &&Host| host.allocatable.keys().any(|name| name.contains("/rail"));
-        self.hosts.iter().filter(has_rails).map(|host| host.pool.as_str()).collect()
+        self.pools_with_rails()
     }
 
     pub(crate) fn rail_ranges(&self) -> impl Iterator<Item = ipnet::IpNet> {
@@ -229,13 +218,8 @@ impl Plan {
         (0..self.hosts.len()).filter(move |index| self.has_role(&self.hosts[*index], role))
     }
 
-    /// Plans before 0.4.0 have only the names of the implicit pools.
     pub(crate) fn has_role(&self, host: &Host, role: HostRole) -> bool {
-        host.roles.contains(&role)
-            || match role {
-                HostRole::ControlPlane | HostRole::Etcd => host.pool == "control-plane",
-                HostRole::Storage => self.storage.iter().any(|storage| storage.name == host.pool),
-            } && host.roles.is_empty()
+        host.roles.contains(&role) || self.implies_role(host, role)
     }
 
     pub(crate) fn is_server(&self, host: &Host) -> bool {
@@ -248,11 +232,7 @@ impl Plan {
             return machine.parts.gpu_count();
         }
 
-        // An older plan has only the total of each pool.
-        self.pools
-            .iter()
-            .find(|pool| pool.name == host.pool && pool.hosts > 0)
-            .map_or(0, |pool| pool.gpus / pool.hosts)
+        self.average_gpus_in(&host.pool)
     }
 
     /// Sums the GPUs of the hosts at `indices`.

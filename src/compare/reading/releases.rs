@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::earlier;
 use crate::compare::Side;
 use crate::generate::lower::install::inventory::{self, Entry};
 use crate::k8s::manifests::bundled::Object;
 use crate::k8s::manifests::tree::Tree;
-use crate::support::base::bundle_path::{BundlePath, KUSTOMIZATION, PLAN};
+use crate::support::base::bundle_path::{BundlePath, PLAN};
 
 /// The files in which Flux and Argo CD list releases.
-const LISTS: [&str; 3] = [
+pub(super) const LISTS: [&str; 3] = [
     "install/flux/operators/releases.yaml",
     "install/flux/addons/releases.yaml",
     "install/argocd/applications.yaml",
@@ -29,7 +30,7 @@ pub(crate) struct Release {
 }
 
 impl Release {
-    fn new([repository, chart, version, namespace]: [&str; 4], values: String) -> Self {
+    pub(super) fn new([repository, chart, version, namespace]: [&str; 4], values: String) -> Self {
         let (repository, chart) = chart.rsplit_once('/').unwrap_or((repository, chart));
         // Argo CD omits the scheme of an OCI registry.
         let scheme = if repository.contains("://") { "" } else { "oci://" };
@@ -43,13 +44,11 @@ impl Release {
     }
 }
 
-const SCRIPT: &str = "install/install.sh";
-
 /// The Helm releases of a bundle, by name.
 pub(crate) fn releases(side: &Side) -> BTreeMap<String, Release> {
     let mut out = match contents(side) {
         Some(entries) => entries.iter().filter_map(of_entry).collect(),
-        None => in_commands(side),
+        None => earlier::releases(side),
     };
 
     let sources = flux_sources(side);
@@ -89,33 +88,7 @@ fn of_entry(entry: &Entry) -> Option<(String, Release)> {
     Some((entry.name.clone(), Release::new(parts, String::new())))
 }
 
-/// Before version 0.8, only the commands named the releases.
-fn in_commands(side: &Side) -> BTreeMap<String, Release> {
-    let mut out = BTreeMap::new();
-    for line in commands(side).lines() {
-        // Helm only renders a chart of CRDs, and kubectl applies it.
-        let rest = line.split_once("helm upgrade --install ").or(line.split_once("helm template "));
-        let words = Vec::from_iter(
-            rest.unwrap_or_default().1.split(' ').map(|word| word.trim_matches('\'')),
-        );
-        let option = |name| words.windows(2).find(|pair| pair[0] == name).map_or("", |p| p[1]);
-
-        if let [name, chart, ..] = words[..]
-            && (!out.contains_key(name) || !option("--namespace").is_empty())
-        {
-            let parts = [option("--repo"), chart, option("--version"), option("--namespace")];
-            out.insert(name.to_owned(), Release::new(parts, String::new()));
-        }
-    }
-    out
-}
-
-/// Before version 0.3, only the README had the commands.
-fn commands(side: &Side) -> String {
-    side.read(SCRIPT).or_else(|| side.read("install/README.md")).unwrap_or_default()
-}
-
-fn flux_sources(side: &Side) -> Vec<Object> {
+pub(super) fn flux_sources(side: &Side) -> Vec<Object> {
     let is_source = |path: &&String| {
         BundlePath(path).release() == Some("flux") && BundlePath(path).file_name() == "sources.yaml"
     };
@@ -129,30 +102,7 @@ pub(crate) fn git_tags(side: &Side) -> BTreeMap<String, String> {
         return remotes.map(|entry| (entry.name, entry.version)).collect();
     }
 
-    let script = commands(side);
-    let sources = flux_sources(side);
-    let applications = side.objects(LISTS[2]);
-
-    let mut tags = BTreeMap::new();
-    for chart in crate::support::versions::CHARTS.iter().filter(|chart| chart.is_folder()) {
-        let overlay =
-            side.read(&format!("install/{}/{KUSTOMIZATION}", chart.name)).unwrap_or_default();
-        let url = format!("{}//{}?ref=", chart.repository, chart.chart);
-        let in_url = [&script, &overlay]
-            .into_iter()
-            .find_map(|text| text.split_once(&url)?.1.split(['"', '\'', ' ', '\n']).next());
-
-        let listed = sources
-            .iter()
-            .chain(&applications)
-            .find(|object| object.name() == chart.name)
-            .map(Object::spec);
-        let in_list = listed.and_then(|spec| {
-            spec["ref"]["tag"].as_str().or(spec["source"]["targetRevision"].as_str())
-        });
-        tags.extend(in_list.or(in_url).map(|tag| (chart.name.into(), tag.into())));
-    }
-    tags
+    earlier::git_tags(side)
 }
 
 /// Reads a HelmRelease or an Application.

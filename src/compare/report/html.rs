@@ -51,7 +51,7 @@ fn is_picture(change: &Change) -> bool {
 
 /// Renders the old and new version of a diagram side by side.
 fn pair(path: &str, old: &Side, new: &Side) -> String {
-    let [before, after] = [old, new].map(|side| side.read(path).unwrap_or_default());
+    let [before, after] = [old, new].map(|side| side.picture(path));
     let name = path.rsplit('/').next().unwrap_or(path).trim_end_matches(".svg");
     format!(
         "<h2>{name}</h2><div class=\"pair\"><figure><figcaption>before</figcaption>{}\

@@ -143,13 +143,16 @@ impl AddonSteps {
                 self.withdrawn_files.push(path.clone());
             } else if !before.contains(path) {
                 self.new_user_files.push(path.clone());
-            } else if old.read(path) != new.read(path) {
+            } else if !old.has_same(new, path) {
                 self.user_files.push(path.clone());
             }
         }
 
         for path in old.paths.iter().filter(|path| path.starts_with("users/")) {
-            let selects = |side: &Side| side.read(path).is_some_and(|t| t.contains(SELECT_A_POOL));
+            let selects = |side: &Side| {
+                side.try_read(path)
+                    .is_ok_and(|text| text.is_some_and(|t| t.contains(SELECT_A_POOL)))
+            };
             if path.ends_with("/README.md") && selects(new) && !selects(old) {
                 self.guides_with_pools.push(path.clone());
             }

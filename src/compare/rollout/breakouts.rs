@@ -1,12 +1,12 @@
 //! Finds the changed links that share their physical cable with another link.
 
 use crate::compare::reading::List;
+use crate::compare::reading::Listing;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::stages::is_cabling;
-use crate::compare::differences::tables::{self};
 use crate::compare::{Comparison, Side};
 use crate::support::base::names::count_of;
 
@@ -30,12 +30,12 @@ pub(crate) struct Breakouts {
 }
 
 /// A list from before 0.9.0 has no items, and yields no link.
-fn links(table: &str) -> Vec<Link<'_>> {
+fn links(table: &Listing) -> Vec<Link<'_>> {
     let columns =
         ["a_device", "a_port", "b_device", "b_port", "b_panel_port", "item", "item_model"];
 
     let mut all = Vec::new();
-    for [near, near_port, far, far_port, panel, item, model] in tables::columns(table, columns) {
+    for [near, near_port, far, far_port, panel, item, model] in table.columns(columns) {
         if !item.is_empty() {
             let ends = [near, near_port, far, far_port];
             all.push(Link { ends, cage: [far, panel], item, model });

@@ -8,7 +8,7 @@ use super::network::configurations;
 use super::stages::{Stage, is_cabling};
 use super::{Action, Rollout, Task, names, select};
 use crate::compare::differences::fields::Field;
-use crate::compare::differences::tables::{self, Rows, moved_switch, name};
+use crate::compare::differences::tables::{Rows, moved_switch, name};
 use crate::compare::{Change, ChangeKind, Comparison, Side};
 use crate::support::base::compact::set_of;
 
@@ -51,8 +51,8 @@ pub(crate) fn manual_ports(comparison: &Comparison, sides: [&Side; 2]) -> Vec<[S
 
     let tables = sides.map(|side| side.list(List::Cables));
     let columns = ["fabric", "a_device", "a_port", "b_device", "b_port"];
-    let installed = set_of(tables::columns(&tables[0], columns).map(|[_, ends @ ..]| ends));
-    let planned = Vec::from_iter(tables::columns(&tables[1], columns));
+    let installed = set_of(tables[0].columns(columns).map(|[_, ends @ ..]| ends));
+    let planned = Vec::from_iter(tables[1].columns(columns));
     let renamed =
         crate::compare::differences::machines::renamed(&comparison.before, &comparison.after);
 
@@ -99,7 +99,7 @@ fn far_ends(bundle: &Side, near_ends: &BTreeSet<[&str; 2]>) -> BTreeMap<String, 
     ];
 
     let mut ends = BTreeMap::new();
-    for row in tables::columns(&text, columns) {
+    for row in text.columns(columns) {
         let [device, port, peer, peer_port, label, speed, medium, rack, length] = row;
         if !near_ends.contains(&[device, port]) {
             continue;

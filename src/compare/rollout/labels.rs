@@ -7,7 +7,6 @@ use super::gpus::{NO_PARTITIONS, relabel_selected};
 use crate::compare::differences::machines::MIG_LABEL;
 use crate::compare::impact::hosts::{MIG_SWITCHED, UNLABELLED};
 use crate::compare::{Change, ChangeKind, Comparison, Side};
-use crate::generate::lower::kubernetes::node_selection::selector_file;
 use crate::support::base::compact::set_of;
 use crate::support::base::escape::shell_word;
 
@@ -24,15 +23,11 @@ pub(super) fn is_unlabelled(change: &Change) -> bool {
         && (change.follows(UNLABELLED) || change.follows(MIG_SWITCHED))
 }
 
-fn selector_of(side: &Side, pool: &str) -> Option<String> {
-    Some(side.read(&selector_file(pool))?.trim().to_owned())
-}
-
 impl LabelSteps {
     pub(crate) fn between(comparison: &Comparison, [old, new]: [&Side; 2]) -> Self {
         let mut steps = Self::default();
         for pool in &comparison.before.pools {
-            let selectors = [old, new].map(|side| selector_of(side, &pool.name));
+            let selectors = [old, new].map(|side| side.node_selector(&pool.name));
             steps.remove_labels(comparison, old, &pool.name, &selectors);
 
             if let [old, new] = selectors

@@ -9,7 +9,7 @@ use super::machines::change_of;
 use super::stages::{Stage, stops_pods};
 use super::{Rollout, Task, names, select};
 use crate::compare::differences::fields::Field;
-use crate::compare::differences::tables::{self, Rows, name};
+use crate::compare::differences::tables::{Rows, name};
 use crate::compare::{Change, ChangeKind, Side};
 use crate::support::base::compact::{map_of, set_of};
 use crate::support::base::escape::shell_word;
@@ -36,9 +36,7 @@ pub(crate) fn wider_subnets(changes: &[Change], sides: [&Side; 2]) -> Vec<String
 fn subnets(bundle: &Side) -> BTreeMap<String, ipnet::IpNet> {
     let text = bundle.list(List::Addresses);
     let mut subnets = BTreeMap::new();
-    for [network, address, prefix] in
-        tables::columns(&text, ["network", "address", "prefix_length"])
-    {
+    for [network, address, prefix] in text.columns(["network", "address", "prefix_length"]) {
         if !subnets.contains_key(network)
             && let Ok(subnet) = format!("{address}/{prefix}").parse::<ipnet::IpNet>()
         {

@@ -261,7 +261,7 @@ impl Rollout<'_> {
 pub(crate) fn unmirrored(sides: [&crate::compare::Side; 2]) -> Vec<String> {
     let [old, new] = sides.map(|side| {
         let text = side.list(List::Images);
-        let rows = crate::compare::differences::tables::columns(&text, ["image", "mirror"]);
+        let rows = text.columns(["image", "mirror"]);
         let mirrored = rows.filter(|[image, mirror]| {
             !image.starts_with('#') && !mirror.is_empty() && image != mirror
         });

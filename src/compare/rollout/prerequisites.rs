@@ -7,7 +7,6 @@ use super::effect::{Effect, Rank};
 use super::{Action, Rollout, Task, select};
 use crate::compare::differences::fields::Step;
 use crate::compare::differences::needs;
-use crate::compare::differences::tables::columns;
 use crate::compare::{ChangeKind, Side};
 use crate::generate::lower::install::inventory;
 use crate::generate::lower::needs::{CHECKED_DRIVER, DEVICES, HOST_DRIVER, Need};
@@ -165,10 +164,10 @@ fn hosts_with_unnamed_ports(sides: [&Side; 2]) -> BTreeSet<String> {
     if old == new {
         return BTreeSet::new();
     }
-    let known = set_of(columns(&old, ["host", "interface"]));
+    let known = set_of(old.columns(["host", "interface"]));
 
     let mut hosts = BTreeSet::new();
-    for [host, interface, mac] in columns(&new, ["host", "interface", "mac"]) {
+    for [host, interface, mac] in new.columns(["host", "interface", "mac"]) {
         if mac.is_empty() && !known.contains(&[host, interface]) {
             hosts.insert(host.to_owned());
         }

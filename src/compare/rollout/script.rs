@@ -117,7 +117,10 @@ fn sample_files<'a>(rollout: &Rollout<'a>) -> Vec<&'a str> {
 
 /// The checksum of the files without their comments.
 fn settings_checksum(bundle: &Side, files: &[&str]) -> u32 {
-    let text = String::from_iter(files.iter().filter_map(|file| bundle.read(file)));
+    bundle.checksum(files.iter().copied(), cksum_without_comments)
+}
+
+fn cksum_without_comments(text: &str) -> u32 {
     let mut settings = String::new();
     for line in text.split_terminator('\n') {
         if !line.trim_start_matches(' ').starts_with('#') {

@@ -27,7 +27,7 @@ pub(crate) struct SiteSteps {
 fn networks(side: &Side) -> BTreeMap<String, [String; 2]> {
     let table = side.list(List::Addresses);
     let mut all = BTreeMap::new();
-    for [network, vlan, router] in tables::columns(&table, ["network", "vlan", "gateway"]) {
+    for [network, vlan, router] in table.columns(["network", "vlan", "gateway"]) {
         if !all.contains_key(network) {
             let cells = [vlan, router].map(|cell| if cell.is_empty() { "none" } else { cell });
             all.insert(network.to_owned(), cells.map(str::to_owned));
@@ -39,8 +39,8 @@ fn networks(side: &Side) -> BTreeMap<String, [String; 2]> {
 /// The number of links to the site, by their description. Before 0.9.0, the table had neither these
 /// rows nor the column `specification`.
 fn uplinks(side: &Side) -> Option<BTreeMap<String, String>> {
-    let table = Some(side.list(List::Parts)).filter(|table| table.contains(",specification,"))?;
-    let rows = tables::columns(&table, ["class", "model", "count"]);
+    let table = Some(side.list(List::Parts)).filter(|table| table.has_column("specification"))?;
+    let rows = table.columns(["class", "model", "count"]);
     let links = rows.filter(|[class, ..]| *class == "uplink");
     Some(links.map(|[_, link, count]| (link.to_owned(), count.to_owned())).collect())
 }
@@ -102,7 +102,7 @@ impl SiteSteps {
     fn compare_switches(&mut self, sides: [&Side; 2]) {
         let texts = sides.map(|side| side.list(List::Ports));
         let [old, new] = texts.each_ref().map(|text| {
-            map_of(tables::columns(text, ["device", "model"]).map(|[name, model]| (name, model)))
+            map_of(text.columns(["device", "model"]).map(|[name, model]| (name, model)))
         });
 
         for (name, model) in new {

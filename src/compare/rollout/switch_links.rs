@@ -1,6 +1,7 @@
 //! Finds what the recabling between installed switches means for the running hosts.
 
 use crate::compare::reading::List;
+use crate::compare::reading::Listing;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashSet;
@@ -8,7 +9,6 @@ use rustc_hash::FxHashSet;
 use super::Task;
 use super::effect::{Effect, Rank};
 use super::stages::is_cabling;
-use crate::compare::differences::tables::{self};
 use crate::compare::{Comparison, Side};
 
 /// The fabric, and the device and the port of each end.
@@ -24,8 +24,8 @@ pub(crate) struct SwitchLinks {
     bonds: BTreeMap<String, Vec<String>>,
 }
 
-fn cables(table: &str) -> Vec<Cable<'_>> {
-    tables::columns(table, ["fabric", "a_device", "a_port", "b_device", "b_port"]).collect()
+fn cables(table: &Listing) -> Vec<Cable<'_>> {
+    table.columns(["fabric", "a_device", "a_port", "b_device", "b_port"]).collect()
 }
 
 fn ends([_, near, near_port, far, far_port]: Cable<'_>) -> [[&str; 2]; 2] {

@@ -6,7 +6,6 @@ use super::stages::Stage;
 use super::{Action, Rollout, Task};
 use crate::compare::Side;
 use crate::compare::reading::needs;
-use crate::generate::lower::install::waits;
 use crate::generate::lower::needs::Due;
 
 /// The rows of `install/waits.tsv` in both bundles.
@@ -20,8 +19,7 @@ pub(crate) struct Waits {
 
 impl Waits {
     pub fn between(sides: [&Side; 2]) -> Self {
-        let [before, after] =
-            sides.map(|side| side.read(waits::PATH).map_or(Vec::new(), |text| waits::read(&text)));
+        let [before, after] = sides.map(Side::waits);
         let all = needs::of(sides[1]);
         let has_users_objects =
             all.iter().any(|need| need.due == Due::Later && !need.command.is_empty());

@@ -81,21 +81,6 @@ fn is_unused_driver_setting(sides: [&Object; 2], field: &Field) -> bool {
             || both("enabled", false) && field.path.starts_with("spec.driver.version"))
 }
 
-/// Whether two versions of a configuration file differ only in comments.
-pub(super) fn differs_in_comments(path: &str, [old, new]: [&str; 2]) -> bool {
-    let markers: &[&str] = match path.rsplit('.').next() {
-        Some("csv" | "json") => &[],
-        Some("cfg") => &["! "],
-        Some("xml") => &["<!-- "],
-        _ => &["# "],
-    };
-    let is_setting = |line: &&str| {
-        !line.trim().is_empty()
-            && !markers.iter().any(|marker| line.trim_start().starts_with(marker))
-    };
-    old.lines().filter(is_setting).eq(new.lines().filter(is_setting))
-}
-
 /// Whether a field only documents an object, or protects it from pruning.
 pub(super) fn is_inert(field: &Field) -> bool {
     match &field.path.0[..] {

@@ -4,9 +4,11 @@
 
 mod harmless;
 mod ports;
-mod renames;
 
 use super::install_plan;
+use crate::compare::differences::files::differs_in_comments;
+use crate::compare::differences::renames::files_of_renamed_pools;
+use crate::compare::reading::earlier;
 use crate::compare::reading::{ADDRESSES, values_file};
 use crate::generate::lower::provision;
 use crate::language::design::effects::Risk;
@@ -39,9 +41,8 @@ use crate::support::base::bundle_path::{Area, BundlePath, PLAN};
 
 use crate::support::base::folder::Folder;
 use crate::support::base::names::some_of;
-use harmless::{differs_in_comments, is_inert};
+use harmless::is_inert;
 use ports::{changed_devices, hosts_on_changed_ports};
-use renames::{files_of_moved_mount, files_of_renamed_pools};
 
 /// The field that records an object's move to another Kustomization or Application.
 pub(crate) const OWNER_FIELD: &str = "kustomization";
@@ -120,7 +121,7 @@ pub(crate) fn changes(
         analyzer.changes.iter().any(|change| change.setting() == Some(&Setting::OldBundle));
     let is_new = old.paths.is_empty() && !is_damaged;
     let mut unchanged = files_of_renamed_pools(old, new, [before, after]);
-    unchanged.extend(files_of_moved_mount(old, new));
+    unchanged.extend(earlier::files_of_moved_mount(old, new));
     unchanged.extend(kept_files);
     unchanged.extend(first_site_settings(old, new, [before, after]));
     for change in &mut analyzer.changes {
@@ -854,7 +855,7 @@ fn of_drop_in(object: &Object) -> Option<&'static Fact> {
 }
 
 fn fact_of(object: &Object, when: When) -> &'static Fact {
-    if crate::k8s::manifests::kinds::is_namesake(&object.value) {
+    if crate::k8s::manifests::kinds::is_namesake(&*object.value) {
         return UNKNOWN;
     }
     if holds_files(object) {

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use super::harmless::differs_in_comments;
+use super::files::differs_in_comments;
 use crate::compare::{Plan, Side};
 use crate::support::base::compact::set_of;
 
 /// The old host files that only move to another directory, because their pool has a new name.
-pub(super) fn files_of_renamed_pools(
+pub(crate) fn files_of_renamed_pools(
     old: &Side,
     new: &Side,
     [before, after]: [&Plan; 2],
@@ -20,10 +20,10 @@ pub(super) fn files_of_renamed_pools(
         let prefix = format!("hosts/{}/", pool.name);
 
         for path in old.paths.iter().filter(|path| path.starts_with(&prefix)) {
-            let text = old.read(path).unwrap_or_default();
+            let text = old.try_read(path).ok().flatten().unwrap_or_default();
             let path_in = |name: &str| path.replacen(&prefix, &format!("hosts/{name}/"), 1);
             let is_same_in = |name: &&str| {
-                let Some(moved) = new.read(&path_in(name)) else { return false };
+                let Ok(Some(moved)) = new.try_read(&path_in(name)) else { return false };
                 moved == text
                     || differs_in_comments(path, [&text.replace(&pool.name, name), &moved])
             };
@@ -46,13 +46,4 @@ fn pools_of_former_hosts<'a>(pool: &str, [before, after]: [&'a Plan; 2]) -> BTre
 
     let staying = after.hosts.iter().filter(|host| names.contains(&host.name));
     staying.map(|host| host.pool.as_str()).collect()
-}
-
-/// Running k3s and RKE2 hosts keep the mount of their etcd disk. Only new hosts get the new one.
-pub(super) fn files_of_moved_mount(old: &Side, new: &Side) -> Vec<String> {
-    let pair = |path: &String| {
-        let moved = format!("{}-db.mount", path.strip_suffix("-db-etcd.mount")?);
-        new.paths.contains(&moved).then(|| [path.clone(), moved])
-    };
-    old.paths.iter().filter_map(pair).flatten().collect()
 }
