@@ -9,12 +9,12 @@ use super::event::Event;
 use super::facts::{Lost, Topic};
 use super::world::{World, descendants, items};
 use super::{Loss, extras, flows, openings, reruns};
-use crate::compare::differences::tables;
+use crate::compare::Plan;
 use crate::compare::reading::releases::releases;
-use crate::compare::reading::{ADDRESSES, EKSCTL, List, TERRAFORM};
+use crate::compare::reading::{ADDRESSES, EKSCTL, TERRAFORM};
 use crate::compare::{Comparison, Side};
+use crate::generate::lower::plan::format::Forwarding;
 use crate::support::base::bundle_path::PLAN;
-use crate::support::base::compact::map_of;
 use crate::support::versions::NODE_AUTOSCALER;
 
 impl Comparison {
@@ -28,7 +28,7 @@ impl Comparison {
         found.extend(reruns::of_upgrade(&worlds[0], &worlds[1]));
         found.extend(longhorn_tolerations(sides));
         found.extend(billed_nodes(sides));
-        found.extend(forwarding_modes(&worlds));
+        found.extend(forwarding_modes(plans));
 
         let maps = [sides[0].provenance()?, sides[1].provenance()?];
         let losses =
@@ -131,42 +131,28 @@ fn most_nodes(side: &Side) -> BTreeMap<String, u64> {
     all
 }
 
-fn forwarding_modes(worlds: &[World; 2]) -> Vec<Lost> {
-    let [before, after] = worlds.each_ref().map(modes);
-
+fn forwarding_modes([before, after]: [&Plan; 2]) -> Vec<Lost> {
     let mut losses = Vec::new();
-    for (fabric, from) in before {
-        if let Some(to) = after.get(fabric).filter(|to| **to != from) {
-            let subject = format!("the forwarding of fabric {fabric}");
-            losses.push(changed(subject, format!("changes from {from} to {to}"), None, ADDRESSES));
+    for old in &before.fabrics {
+        let new = after.fabrics.iter().find(|new| new.name == old.name);
+        let Some((from, to)) = old.forwarding.zip(new.and_then(|new| new.forwarding)) else {
+            continue;
+        };
+
+        let may_be_same = from == Forwarding::RoutedOrOverlay && to != Forwarding::Bridged;
+        if from != to && !may_be_same {
+            let subject = format!("the forwarding of fabric {}", old.name);
+            let how = format!("changes from {} to {}", described(from), described(to));
+            losses.push(changed(subject, how, None, ADDRESSES));
         }
     }
     losses
 }
 
-/// The mode of each Ethernet fabric with planned switches. Only routed switches have a loopback.
-fn modes<'a>(world: &World<'a>) -> BTreeMap<&'a str, &'static str> {
-    let table = world.side.list(List::Addresses);
-    let rows = table.columns(["network", "device"]);
-    let routers = map_of(rows.filter_map(|[network, device]| {
-        Some((network.strip_suffix("-loopbacks")?.to_owned(), device.to_string()))
-    }));
-
-    let has_overlay = |switch: &str| {
-        let prefix = format!("network/switches/{switch}.");
-        let files = world.side.paths.iter().filter(|path| path.starts_with(&prefix));
-        files
-            .filter_map(|path| world.side.try_read(path).ok()?)
-            .any(|it| it.to_lowercase().contains("vxlan"))
-    };
-
-    let fabrics = world.plan.fabrics.iter().filter(|it| it.is_ethernet() && !it.tiers.is_empty());
-    map_of(fabrics.map(|fabric| {
-        let mode = match routers.get(&fabric.name) {
-            Some(switch) if has_overlay(switch) => "an EVPN overlay",
-            Some(_) => "routed",
-            None => "bridged",
-        };
-        (fabric.name.as_str(), mode)
-    }))
+fn described(forwarding: Forwarding) -> &'static str {
+    match forwarding {
+        Forwarding::Bridged => "bridged",
+        Forwarding::Routed | Forwarding::RoutedOrOverlay => "routed",
+        Forwarding::Overlay => "an EVPN overlay",
+    }
 }

@@ -10,6 +10,7 @@ use super::releases::{LISTS, Release, flux_sources};
 use super::scripts::DiskTask;
 use super::{List, Listing, Side};
 use crate::generate::lower::needs::{DEVICES, Due, Need};
+use crate::generate::lower::plan::format::Forwarding;
 use crate::k8s::manifests::bundled::Object;
 use crate::language::design::HostRole;
 use crate::language::design::disks::DiskRole;
@@ -49,6 +50,60 @@ impl Plan {
     pub(super) fn pools_with_rails(&self) -> BTreeSet<&str> {
         let has_rails = |host: &&Host| host.allocatable.keys().any(|name| name.contains("/rail"));
         self.hosts.iter().filter(has_rails).map(|host| host.pool.as_str()).collect()
+    }
+}
+
+/// Adds the facts that a plan before 0.13.0 lacks, from the other files of its bundle.
+pub(super) fn complete(plan: &mut Plan, bundle: &Side) {
+    if !plan.is_before_0_13() {
+        return;
+    }
+
+    for queue in &mut plan.queues {
+        let guide = bundle.read(&format!("users/{}/README.md", queue.name)).unwrap_or_default();
+        queue.needs_selector = guide.contains("Give the pods of your own jobs the `nodeSelector`");
+    }
+
+    // Before 0.9.0, the list of parts had neither the uplinks nor this column.
+    let parts = bundle.list(List::Parts);
+    plan.lacks_uplinks = !parts.has_column("specification");
+    let addresses = bundle.list(List::Addresses);
+    for fabric in &mut plan.fabrics {
+        fabric.uplinks = uplinks(&parts, &fabric.name);
+        if fabric.is_ethernet() && !fabric.tiers.is_empty() {
+            fabric.forwarding = Some(forwarding(bundle, &addresses, &fabric.name));
+        }
+    }
+}
+
+fn uplinks(parts: &Listing, fabric: &str) -> BTreeMap<String, u64> {
+    let ending = format!(" of fabric {fabric} to the site");
+    let mut counts = BTreeMap::new();
+    for [class, model, count] in parts.columns(["class", "model", "count"]) {
+        if class == "uplink" && model.ends_with(&ending) {
+            counts.insert(model.to_owned(), count.parse().unwrap_or(0));
+        }
+    }
+    counts
+}
+
+fn forwarding(bundle: &Side, addresses: &Listing, fabric: &str) -> Forwarding {
+    // Only routed switches have a loopback. Leaves come first, and they have the tunnels.
+    let loopbacks = format!("{fabric}-loopbacks");
+    let mut rows = addresses.columns(["network", "device"]);
+    let Some([_, switch]) = rows.find(|[network, _]| *network == loopbacks) else {
+        return Forwarding::Bridged;
+    };
+
+    let prefix = format!("network/switches/{switch}.");
+    let paths = bundle.paths.iter().filter(|path| path.starts_with(&prefix));
+    let settings = String::from_iter(paths.filter_map(|path| bundle.read(path)));
+    if settings.is_empty() {
+        Forwarding::RoutedOrOverlay
+    } else if settings.to_lowercase().contains("vxlan") {
+        Forwarding::Overlay
+    } else {
+        Forwarding::Routed
     }
 }
 

@@ -41,13 +41,10 @@ impl Listing {
         &self,
         names: [&'static str; N],
     ) -> impl Iterator<Item = [&str; N]> {
-        let mut lines = self.0.lines();
-        let indices = column_indices(lines.next().unwrap_or(""), names);
-        let mut cells = Vec::new();
-        lines.map(move |line| select(line, indices, &mut cells))
+        columns(&self.0, names)
     }
 
-    pub fn has_column(&self, name: &str) -> bool {
+    pub(super) fn has_column(&self, name: &str) -> bool {
         column_indices(self.0.lines().next().unwrap_or(""), [name]) != [usize::MAX]
     }
 }
@@ -75,4 +72,15 @@ pub(in crate::compare) fn column_indices<const N: usize>(
 ) -> [usize; N] {
     let header: Vec<&str> = header.trim_start_matches('\u{feff}').split(',').collect();
     names.map(|name| header.iter().position(|column| *column == name).unwrap_or(usize::MAX))
+}
+
+/// Like [`Listing::columns`], for a text that is being compared.
+pub(in crate::compare) fn columns<'a, const N: usize>(
+    text: &'a str,
+    names: [&'static str; N],
+) -> impl Iterator<Item = [&'a str; N]> {
+    let mut lines = text.lines();
+    let indices = column_indices(lines.next().unwrap_or(""), names);
+    let mut cells = Vec::new();
+    lines.map(move |line| select(line, indices, &mut cells))
 }

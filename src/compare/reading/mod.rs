@@ -84,7 +84,9 @@ impl Side<'_> {
 
 impl Side<'_> {
     pub(super) fn plan(&self) -> Result<Plan, String> {
-        self.json(PLAN)
+        let mut plan = self.json(PLAN)?;
+        earlier::complete(&mut plan, self);
+        Ok(plan)
     }
 
     pub(super) fn provenance(&self) -> Result<Provenance, String> {

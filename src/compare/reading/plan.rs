@@ -1,7 +1,6 @@
 //! The subset of `plan.json` that comparisons need. The file is available both for bundles on disk
 //! and for compiled designs.
 
-use crate::language::design::disks::DiskRole;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
@@ -38,6 +37,9 @@ pub struct Plan {
     pub(crate) existing: Vec<String>,
     /// `None` in plans before 0.13.0 that list no extras, and so have all of them.
     pub(super) extras: Option<Vec<String>>,
+    /// Whether the bundle does not say how its fabrics are linked to the site.
+    #[serde(skip)]
+    pub(crate) lacks_uplinks: bool,
     pub cluster: Cluster,
     pub hosts: Vec<Host>,
     pub pools: Vec<Pool>,

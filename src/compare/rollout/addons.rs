@@ -1,5 +1,6 @@
 //! The changes to add-ons that applying the bundle does not complete.
 
+use crate::compare::Plan;
 use crate::compare::reading::needs;
 use serde_json::{Value, json};
 
@@ -7,7 +8,6 @@ use super::{Action, Rollout, Task};
 use crate::compare::Side;
 use crate::compare::reading::releases::{Release, releases};
 use crate::generate::lower::install::replicas;
-use crate::generate::lower::pages::queue::SELECT_A_POOL;
 use crate::k8s::manifests::bundled::Object;
 use crate::plan::addons::operators::calico::pool_name;
 use crate::support::base::compact::set_of;
@@ -81,6 +81,7 @@ impl AddonSteps {
         let mut steps = Self { passes_replicas, ..Self::default() };
 
         steps.compare_user_files(sides);
+        steps.find_new_choices(sides[0], [&comparison.before, &comparison.after]);
         let version = &comparison.after.cluster.kubernetes;
         if comparison.before.cluster.kubernetes != *version {
             steps.undocumented = undocumented(sides[1], version);
@@ -147,16 +148,18 @@ impl AddonSteps {
                 self.user_files.push(path.clone());
             }
         }
+    }
 
-        for path in old.paths.iter().filter(|path| path.starts_with("users/")) {
-            let selects = |side: &Side| {
-                side.try_read(path)
-                    .is_ok_and(|text| text.is_some_and(|t| t.contains(SELECT_A_POOL)))
-            };
-            if path.ends_with("/README.md") && selects(new) && !selects(old) {
-                self.guides_with_pools.push(path.clone());
+    /// The guides of the queues whose users must start to select a pool.
+    fn find_new_choices(&mut self, old: &Side, [before, after]: [&Plan; 2]) {
+        for queue in after.queues.iter().filter(|queue| queue.needs_selector) {
+            let guide = format!("users/{}/README.md", queue.name);
+            let mut deployed = before.queues.iter().filter(|old| old.name == queue.name);
+            if old.paths.contains(&guide) && deployed.all(|old| !old.needs_selector) {
+                self.guides_with_pools.push(guide);
             }
         }
+        self.guides_with_pools.sort();
     }
 }
 

@@ -1,5 +1,6 @@
 //! The changes to the site's router, and to the switches for which the bundle has no files.
 
+use crate::compare::Plan;
 use crate::compare::reading::{ADDRESSES, List};
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Task;
 use super::effect::{Effect, Rank};
 use super::platforms::fields;
-use crate::compare::differences::tables;
 use crate::compare::{Comparison, Side};
 use crate::support::base::bundle_path::Area;
 use crate::support::base::compact::{map_of, set_of};
@@ -36,13 +36,21 @@ fn networks(side: &Side) -> BTreeMap<String, [String; 2]> {
     all
 }
 
-/// The number of links to the site, by their description. Before 0.9.0, the table had neither these
-/// rows nor the column `specification`.
-fn uplinks(side: &Side) -> Option<BTreeMap<String, String>> {
-    let table = Some(side.list(List::Parts)).filter(|table| table.has_column("specification"))?;
-    let rows = table.columns(["class", "model", "count"]);
-    let links = rows.filter(|[class, ..]| *class == "uplink");
-    Some(links.map(|[_, link, count]| (link.to_owned(), count.to_owned())).collect())
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Uplink<'a> {
+    description: &'a str,
+    fabric: &'a str,
+}
+
+/// The number of links to the site, of each kind.
+fn uplinks(plan: &Plan) -> BTreeMap<Uplink<'_>, u64> {
+    let mut counts = BTreeMap::new();
+    for fabric in &plan.fabrics {
+        for (description, count) in &fabric.uplinks {
+            counts.insert(Uplink { description, fabric: &fabric.name }, *count);
+        }
+    }
+    counts
 }
 
 impl SiteSteps {
@@ -52,7 +60,7 @@ impl SiteSteps {
         if changes.iter().any(|change| change.file == ADDRESSES) {
             steps.compare_networks(sides);
         }
-        steps.compare_uplinks(sides);
+        steps.compare_uplinks([&comparison.before, &comparison.after]);
 
         // The table of ports is large, so the plans are compared first.
         let [old, new] = [&comparison.before, &comparison.after].map(|plan| {
@@ -114,27 +122,28 @@ impl SiteSteps {
         }
     }
 
-    fn compare_uplinks(&mut self, sides: [&Side; 2]) {
-        let [Some(old), Some(new)] = sides.map(uplinks) else { return };
-        if old == new {
+    fn compare_uplinks(&mut self, plans: [&Plan; 2]) {
+        if plans.iter().any(|plan| plan.lacks_uplinks) {
             return;
         }
 
-        for link in set_of(old.keys().chain(new.keys())) {
-            let [before, after] = [&old, &new].map(|all| all.get(link).map_or("0", String::as_str));
+        let [old, new] = plans.map(uplinks);
+        let mut fabrics = Vec::new();
+        for uplink in set_of(old.keys().chain(new.keys())) {
+            let [before, after] = [&old, &new].map(|all| all.get(uplink).copied().unwrap_or(0));
             if before != after {
-                self.uplinks.push(format!("{link}: {before} becomes {after}"));
+                self.uplinks.push(format!("{}: {before} becomes {after}", uplink.description));
+                fabrics.push(format!("fabric {}", uplink.fabric));
             }
         }
 
         let text = match new.len().cmp(&old.len()) {
+            _ if fabrics.is_empty() => return,
             Ordering::Less => "A fabric loses its link to the site, so all traffic over it ends",
             Ordering::Equal => "The link to the site may be down until both ends are configured",
             Ordering::Greater => return,
         };
-        let fabrics = self.uplinks.iter().filter_map(|link| link.split(" of ").nth(1));
-        let fabrics = fabrics.filter_map(|rest| Some(rest.split_once(" to the site")?.0.into()));
-        self.effects.push(Effect::new(Rank::Risk, text, fabrics.collect()));
+        self.effects.push(Effect::new(Rank::Risk, text, fabrics));
     }
 
     pub(super) fn add_to(&self, task: &mut Task) {

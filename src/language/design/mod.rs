@@ -330,6 +330,12 @@ impl Design {
             .or_else(|| workload.queue.and_then(|q| self.queues.get(q)?.pools.first().copied()))
     }
 
+    /// Whether a pod of the queue must select its pool. Kueue chooses the nodes from the pod
+    /// template, before a RuntimeClass adds its selector.
+    pub(crate) fn needs_pool_selector(&self, queue: &Queue) -> bool {
+        self.cluster.scheduler == Scheduler::Kueue && queue.pools.len() > 1
+    }
+
     /// The pool of each host. If a host is in several pools by mistake, the first pool is used.
     pub fn pools_of_hosts(&self) -> Table<Host, Option<PoolId>> {
         let mut pools = self.hosts.map(|_| None);

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Topology;
 use super::fabric::Medium;
 use crate::language::design::Design;
+use crate::language::design::FabricId;
 use crate::language::design::parts::ServerParts;
 
 /// Part classes, in the order of the bill of materials.
@@ -128,14 +129,21 @@ pub fn list(design: &Design, topology: &Topology) -> Vec<Material> {
 
 /// Counts the links to the site by their description. The design does not know their far ends.
 pub(crate) fn site_uplinks(design: &Design, topology: &Topology) -> BTreeMap<String, u64> {
-    let mut counts = BTreeMap::new();
-    for (id, fabric) in design.fabrics.with_ids() {
-        for exit in super::graph::site_exits(design, topology, id) {
-            let (rate, switch) =
-                (super::ports::gbps(exit.rate), &topology.switches[exit.leaf].model.name);
-            let text = format!("{rate}G link from {switch} of fabric {} to the site", fabric.name);
-            *counts.entry(text).or_default() += exit.links;
-        }
+    design.fabrics.ids().into_iter().flat_map(|id| uplinks_of(design, topology, id)).collect()
+}
+
+/// Like [`site_uplinks`], for one fabric.
+pub(crate) fn uplinks_of(
+    design: &Design,
+    topology: &Topology,
+    id: FabricId,
+) -> BTreeMap<String, u64> {
+    let (fabric, mut counts) = (&design.fabrics[id].name, BTreeMap::new());
+    for exit in super::graph::site_exits(design, topology, id) {
+        let (rate, switch) =
+            (super::ports::gbps(exit.rate), &topology.switches[exit.leaf].model.name);
+        let text = format!("{rate}G link from {switch} of fabric {fabric} to the site");
+        *counts.entry(text).or_default() += exit.links;
     }
     counts
 }

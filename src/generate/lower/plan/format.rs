@@ -46,8 +46,25 @@ pub struct Fabric<S = String> {
     pub tiers: Vec<Tier<S>>,
     pub cables: Vec<Cables>,
     pub oversubscription: Option<[i64; 2]>,
+    /// Only for an Ethernet fabric with planned switches.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub forwarding: Option<Forwarding>,
+    /// The number of links to the site, by their description.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub uplinks: BTreeMap<String, u64>,
     #[serde(flatten, skip_deserializing)]
     pub figures: FabricFigures,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Forwarding {
+    Bridged,
+    Routed,
+    Overlay,
+    /// An earlier bundle without files for its switches does not tell which.
+    #[serde(skip)]
+    RoutedOrOverlay,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -144,6 +161,9 @@ pub struct Queue<S = String> {
     pub namespace: Option<S>,
     #[serde(default = "Vec::new", skip_serializing_if = "Vec::is_empty")]
     pub other_namespaces: Vec<S>,
+    /// Whether the users' own jobs must select one of its pools.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_selector: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -30,9 +30,9 @@ pub(crate) mod machines;
 pub(super) mod rails;
 
 use format::{
-    Bottlenecks, Cables, Checkpoint, Cluster, DiskGroup, Disks, Fabric, FabricFigures, Gateway,
-    Gbps, Material, Pods, Pool, Queue, Rack, Route, SinglePoints, Storage, StoragePath, SwitchLoss,
-    Tier, Volume, Workload,
+    Bottlenecks, Cables, Checkpoint, Cluster, DiskGroup, Disks, Fabric, FabricFigures, Forwarding,
+    Gateway, Gbps, Material, Pods, Pool, Queue, Rack, Route, SinglePoints, Storage, StoragePath,
+    SwitchLoss, Tier, Volume, Workload,
 };
 
 /// Writes `plan.json`.
@@ -304,6 +304,7 @@ fn queue<'a>(d: &'a Design, q: &'a design::Queue) -> Queue<&'a str> {
         lend: q.lend,
         cohort: q.cohort.as_deref(),
         namespace: Some(q.default_namespace()),
+        needs_selector: d.needs_pool_selector(q),
         other_namespaces: q.namespaces.iter().skip(1).map(String::as_str).collect(),
     }
 }
@@ -346,7 +347,7 @@ fn storage_path<'a>(
     let found = c.topology.intact(&c.design).workload_path(w, s, part)?;
     let [read, write] = path::narrowest(&found.steps);
     (!s.is_of_one_host()).then(|| StoragePath {
-        workload: &w.name,
+        workload: w.name.as_str(),
         bottlenecks: Bottlenecks {
             transport: found.transport.as_str().to_lowercase(),
             not_checked: found.unchecked,
@@ -522,6 +523,8 @@ fn fabric(c: &Compilation, id: FabricId) -> Fabric<&str> {
         tiers: tiers(plan),
         cables: cables(plan),
         oversubscription: Some(plan.ratio.and_then(ratio).unwrap_or([1, 1])),
+        forwarding: forwarding(f, plan),
+        uplinks: materials::uplinks_of(&c.design, &c.topology, id),
         figures: FabricFigures {
             injection_gbps: plan.injection.into(),
             max_hops: plan.max_hops,
@@ -536,6 +539,19 @@ fn fabric(c: &Compilation, id: FabricId) -> Fabric<&str> {
             loss_of_a_switch: analysis.losses.iter().map(|loss| loss_of(c, loss)).collect(),
         },
     }
+}
+
+fn forwarding(fabric: &design::Fabric, plan: &FabricPlan) -> Option<Forwarding> {
+    let is_ethernet =
+        matches!(fabric.word(), design::FabricWord::Ethernet | design::FabricWord::Roce);
+    if !is_ethernet || plan.tiers.is_empty() {
+        return None;
+    }
+    Some(match fabric.routed() {
+        Some(_) if fabric.is_overlaid() => Forwarding::Overlay,
+        Some(_) => Forwarding::Routed,
+        None => Forwarding::Bridged,
+    })
 }
 
 fn tiers(plan: &FabricPlan) -> Vec<Tier<&str>> {

@@ -140,14 +140,12 @@ fn page(
     out
 }
 
-/// A rollout looks for this sentence in the guide of each queue.
-pub(crate) const SELECT_A_POOL: &str = "Give the pods of your own jobs the `nodeSelector` of their \
+const SELECT_A_POOL: &str = "Give the pods of your own jobs the `nodeSelector` of their \
     pool. Otherwise, Kueue can reserve nodes of another pool, and the pods stay Pending.";
 
-/// Kueue chooses the nodes from the pod template, before a RuntimeClass adds its selector.
 fn pool_selectors(c: &Compilation, id: QueueId) -> String {
     let pools = &c.design.queues[id].pools;
-    if c.design.cluster.scheduler != Scheduler::Kueue || pools.len() < 2 {
+    if !c.design.needs_pool_selector(&c.design.queues[id]) {
         return String::new();
     }
 
