@@ -169,7 +169,7 @@ fn as_advice(diagnostic: Diagnostic, reference: &ObjectRef) -> Diagnostic {
 
 fn has_nvidia(design: &Design) -> bool {
     let mut pools = design.pools.iter();
-    pools.any(|pool| pool.gpu.is_some() && design.gpu_vendor(pool) == GpuVendor::Nvidia)
+    pools.any(|pool| pool.gpu.is_some() && design.gpu_vendor(pool) == Some(GpuVendor::Nvidia))
 }
 
 /// Returns whether the design declares all StorageClasses of the cluster.

@@ -34,7 +34,7 @@ impl Design {
         self.installs_cluster()
             && !self.cluster.distribution.has(Capability::OperatorCatalog)
             && pool.gpu.is_some()
-            && self.gpu_vendor(pool) == GpuVendor::Nvidia
+            && self.gpu_vendor(pool) == Some(GpuVendor::Nvidia)
             && !servers.any(|server| pool.hosts.contains(server))
     }
 }

@@ -86,7 +86,7 @@ impl Design {
 
     pub(crate) fn nvidia_pools(&self) -> impl Iterator<Item = &Pool> {
         let has_nvidia =
-            |pool: &&Pool| pool.gpu.is_some() && self.gpu_vendor(pool) == GpuVendor::Nvidia;
+            |pool: &&Pool| pool.gpu.is_some() && self.gpu_vendor(pool) == Some(GpuVendor::Nvidia);
         self.pools.iter().filter(has_nvidia)
     }
 
@@ -99,17 +99,16 @@ impl Design {
     /// The version of the GPU driver, if the user installs it on the pool's hosts.
     pub(crate) fn host_driver(&self, pool: &Pool) -> Option<String> {
         let cluster = &self.cluster;
-        let is_from_user = match self.gpu_vendor(pool) {
-            _ if pool.passes_gpus() => false,
+        let is_from_user = if pool.passes_gpus() {
+            false
+        } else if cluster.distribution.brings_gpu_driver() {
             // The image has the driver, and the site builds the image of its own Talos hosts.
-            _ if cluster.distribution.brings_gpu_driver() => {
-                cluster.os == Os::Talos && cluster.supplier(Component::Kubernetes).is_owner()
-            }
-            _ if cluster.host_gpu_driver => true,
-            _ if cluster.supplier(Component::GpuOperator).is_owner() => false,
-            GpuVendor::Nvidia => false,
-            GpuVendor::Amd => cluster.mirror.is_none(),
-            GpuVendor::Intel => true,
+            cluster.os == Os::Talos && cluster.supplier(Component::Kubernetes).is_owner()
+        } else {
+            let installs_operator = !cluster.supplier(Component::GpuOperator).is_owner();
+            let has_gpus = self.gpu_vendor(pool).is_some();
+            cluster.host_gpu_driver
+                || installs_operator && has_gpus && !self.operator_has_driver(pool)
         };
         let gpu = pool.gpu.as_ref()?;
         is_from_user.then(|| gpu.driver.clone())

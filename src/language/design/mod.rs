@@ -345,13 +345,6 @@ impl Design {
         pools
     }
 
-    /// The vendor of a pool's GPUs. Defaults to NVIDIA.
-    pub fn gpu_vendor(&self, pool: &Pool) -> GpuVendor {
-        let gpu = pool.hosts.first().and_then(|h| self.hosts[*h].system.gpu_model());
-        gpu.and_then(|g| GpuVendor::parse(g.product.vendor.as_deref()?))
-            .unwrap_or(GpuVendor::Nvidia)
-    }
-
     /// The GPU models of all hosts in a pool.
     pub fn gpu_models(&self, pool: &Pool) -> Vec<&Gpu> {
         let hosts = pool.unlike_hosts().iter();

@@ -33,8 +33,9 @@ pub(super) fn complete(design: &Design, workload: &mut Workload, r: &Reader<'_, 
     {
         let record = engine.record();
         match (design.gpu_vendor(&design.pools[pool]), record.rocm_image) {
-            (GpuVendor::Nvidia, _) => workload.image = record.image.into(),
-            (GpuVendor::Amd, Some(image)) => workload.image = image.into(),
+            // Another rule reports a pool without GPUs, so the image must not be missed too.
+            (Some(GpuVendor::Nvidia) | None, _) => workload.image = record.image.into(),
+            (Some(GpuVendor::Amd), Some(image)) => workload.image = image.into(),
             _ => r.require(&[Missing::field("image")]),
         }
     }

@@ -76,7 +76,7 @@ pub(super) fn enable_imex_in_racks(design: &mut Design) {
         if is_open
             && has_whole_gpus
             && is_in_rack
-            && design.gpu_vendor(pool) == GpuVendor::Nvidia
+            && design.gpu_vendor(pool) == Some(GpuVendor::Nvidia)
             && let Some(gpu) = &mut design.pools[id].gpu
         {
             gpu.imex = true;
@@ -149,7 +149,7 @@ impl Builder<'_, '_> {
         let release = r.group("os").and_then(|os| Os::parse(&os.text("release")?));
         let oldest = release.unwrap_or(design.cluster.os).oldest_nvidia_branch();
         let nvidia = oldest.map_or(NVIDIA_DRIVER, |oldest| oldest.max(NVIDIA_DRIVER)).to_string();
-        let driver = match model.and_then(|gpu| GpuVendor::parse(gpu.product.vendor.as_ref()?)) {
+        let driver = match model.and_then(|gpu| gpu.vendor()) {
             Some(GpuVendor::Nvidia) => Some(nvidia.as_str()),
             Some(GpuVendor::Amd) => Some(AMD_DRIVER),
             Some(GpuVendor::Intel) | None => None,

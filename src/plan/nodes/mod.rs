@@ -537,7 +537,7 @@ fn agent_taints(design: &Design, pool: &Pool) -> Vec<NodeTaint> {
 /// The declared taints, and every taint that `aic` can add itself. Neither the hosts nor `health`
 /// change this list.
 pub(crate) fn possible_taints(design: &Design) -> Vec<NodeTaint> {
-    let of_gpus = GpuVendor::ALL.iter().map(|vendor| devices::vendor_resource(*vendor).to_owned());
+    let of_gpus = GpuVendor::ALL.iter().map(|vendor| vendor.facts().resource.to_owned());
     let keys = of_gpus.chain([format!("{}/pool", design.cluster.label_domain)]);
 
     let mut all =
@@ -554,10 +554,9 @@ fn has_gpus(design: &Design, pool: &Pool) -> bool {
 /// The taint that reserves a pool's nodes. GPU pools use the GPU resource name as the key.
 fn pool_taint(design: &Design, pool: &Pool) -> NodeTaint {
     let has_gpus = has_gpus(design, pool);
-    let key = if has_gpus {
-        devices::vendor_resource(design.gpu_vendor(pool)).to_owned()
-    } else {
-        format!("{}/pool", design.cluster.label_domain)
+    let key = match design.gpu_models(pool).into_iter().find_map(|gpu| gpu.vendor()) {
+        Some(vendor) => vendor.facts().resource.to_owned(),
+        None => format!("{}/pool", design.cluster.label_domain),
     };
     // GKE taints GPU nodes automatically.
     let by_provider = has_gpus && design.cluster.distribution.brings_gpu_plugin();

@@ -333,7 +333,7 @@ const CHANNEL_CLASS: &str = "compute-domain-default-channel.nvidia.com";
 
 /// Source of AMD's name: ROCm/k8s-gpu-dra-driver, deviceclass.yaml.
 pub(crate) fn gpu_class(design: &Design, pool: &Pool) -> &'static str {
-    if design.gpu_vendor(pool) == crate::language::design::GpuVendor::Amd {
+    if design.gpu_vendor(pool) == Some(crate::language::design::GpuVendor::Amd) {
         "gpu.amd.com"
     } else {
         GPU_CLASS

@@ -74,13 +74,13 @@ pub fn class(design: &Design, pool: &Pool) -> Option<(String, String)> {
         Runtime::Gvisor => ("gvisor", "runsc".into()),
         Runtime::Default => match plugin(design, pool)? {
             GpuVendor::Nvidia if is_tenant(design) => return None,
-            // The GPU Operator owns the RuntimeClass named `nvidia`.
-            GpuVendor::Nvidia => ("nvidia", "nvidia".into()),
-            GpuVendor::Intel => ("habana", "habana".into()),
-            // The AMD device plugin needs no runtime hook.
-            GpuVendor::Amd => return None,
+            vendor => {
+                let handler = vendor.facts().runtime_handler?;
+                (handler, handler.into())
+            }
         },
     };
+    // The GPU Operator owns the RuntimeClass named `nvidia`.
     Some((format!("{prefix}-{}", pool.name), handler))
 }
 
@@ -139,5 +139,5 @@ fn installed_class_for(design: &Design, resource: &str) -> Option<&'static str> 
 /// hook.
 fn plugin(design: &Design, pool: &Pool) -> Option<GpuVendor> {
     let gpu = pool.gpu.as_ref()?;
-    (gpu.allocation == Allocation::DevicePlugin).then(|| design.gpu_vendor(pool))
+    (gpu.allocation == Allocation::DevicePlugin).then(|| design.gpu_vendor(pool))?
 }

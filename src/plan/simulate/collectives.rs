@@ -3,9 +3,7 @@
 //! settings with them.
 
 use super::fabric_variables::{self, Library, Setting};
-use crate::language::design::{
-    Design, Fabric, FabricId, FabricWord, GpuVendor, Pool, Rdma, ShapeWord,
-};
+use crate::language::design::{Design, Fabric, FabricId, FabricWord, Pool, Rdma, ShapeWord};
 use crate::plan::nodes::resources::RailPort;
 
 /// An environment variable and its value.
@@ -13,12 +11,11 @@ pub type Variable = (&'static str, String);
 
 /// The environment variables for a pod that uses these RDMA ports.
 pub fn environment(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<Variable> {
-    match design.gpu_vendor(pool) {
-        GpuVendor::Nvidia | GpuVendor::Amd => nccl(design, pool, ports),
-        GpuVendor::Intel => {
-            vec![("HCCL_SOCKET_IFNAME", "eth0".into()), ("GLOO_SOCKET_IFNAME", "eth0".into())]
-        }
+    // A pool without GPUs gets the variables too, because Gloo and UCX read some of them.
+    if design.vendor_facts(pool).is_none_or(|vendor| vendor.uses_nccl) {
+        return nccl(design, pool, ports);
     }
+    vec![("HCCL_SOCKET_IFNAME", "eth0".into()), ("GLOO_SOCKET_IFNAME", "eth0".into())]
 }
 
 /// The RDMA fabrics of a pool.
@@ -138,7 +135,7 @@ fn roce(design: &Design, pool: &Pool) -> Vec<Variable> {
     for variable in fabric_variables::ALL {
         let is_read = match variable.library {
             // NVSHMEM's queue pairs ignore the host's default class.
-            Library::Nvshmem => design.gpu_vendor(pool) == GpuVendor::Nvidia,
+            Library::Nvshmem => design.vendor_facts(pool).is_none_or(|vendor| vendor.has_nvshmem),
             Library::NcclGin => false,
             Library::Nccl | Library::Gloo | Library::Ucx => true,
         };

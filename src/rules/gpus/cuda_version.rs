@@ -39,7 +39,7 @@ fn check(cx: &Context, report: &mut Report) {
         }
 
         found.extend(check_vendor(cx, program).or_else(|| old_rocm(cx, program)));
-        if cx.design.gpu_vendor(program.pool) == GpuVendor::Nvidia {
+        if cx.design.gpu_vendor(program.pool) == Some(GpuVendor::Nvidia) {
             found.extend(check_program(cx, program));
         }
         found
@@ -47,7 +47,7 @@ fn check(cx: &Context, report: &mut Report) {
 }
 
 fn check_vendor(cx: &Context, program: &Program) -> Option<Diagnostic> {
-    let (image, vendor) = (program.image.0, cx.design.gpu_vendor(program.pool));
+    let (image, vendor) = (program.image.0, cx.design.gpu_vendor(program.pool)?);
     let built_for = if image.split(['/', ':', '-', '_']).any(|part| part.starts_with("rocm")) {
         GpuVendor::Amd
     } else if image.contains("habana") || image.contains("gaudi") {

@@ -1,4 +1,5 @@
 use crate::language::design::Component;
+use crate::language::design::PoolRole;
 use crate::language::design::{GpuVendor, Pool, PoolGpu, Word as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 use crate::support::base::version::Version;
@@ -16,36 +17,44 @@ pub static RULE: Rule = Rule {
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    if cx.design.cluster.supplier(Component::GpuOperator).is_owner() {
-        return;
-    }
-
+    let has_operator = cx.design.cluster.supplier(Component::GpuOperator).is_owner();
     for (_, pool) in cx.pools() {
-        if let Some(gpu) = &pool.gpu {
-            report_all(
-                report,
-                [check_vendor(cx, pool), no_driver(cx, pool, gpu), foreign_driver(cx, pool, gpu)],
-            );
+        if let Some(unknown) = check_vendor(cx, pool) {
+            report.push(unknown);
+        } else if let Some(gpu) = &pool.gpu
+            && !has_operator
+        {
+            report_all(report, [no_driver(cx, pool, gpu), foreign_driver(cx, pool, gpu)]);
         }
     }
 }
 
+/// Even an existing operator needs pods that request its vendor's resource.
 fn check_vendor(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
     let model = cx.first_host(pool)?.system.gpu_model()?;
-    let vendor =
-        model.product.vendor.as_deref().filter(|vendor| GpuVendor::parse(vendor).is_none())?;
-    Some(no_operator(pool, &model.name, vendor))
-}
+    // The pods of an implicit pool, such as the control plane's, get no GPU.
+    if model.vendor().is_some() || pool.gpu.is_none() && pool.role != PoolRole::Declared {
+        return None;
+    }
 
-fn no_operator(pool: &Pool, model: &str, vendor: &str) -> Diagnostic {
-    RULE.diagnostic(format!("`aic` has no GPU operator for vendor `{vendor}`"))
-        .at(pool.at.field("gpu"), format!("`{model}` has vendor `{vendor}`"))
-        .why("no driver or device plugin would be installed on the pool's nodes")
-        .help("set `vendor` to `nvidia`, `amd` or `intel` in the GPU declaration")
+    let name = &model.name;
+    let (message, label) = match &model.product.vendor {
+        Some(vendor) => (
+            format!("`aic` has no GPU operator for vendor `{vendor}`"),
+            format!("`{name}` has vendor `{vendor}`"),
+        ),
+        None => (format!("the vendor of GPU `{name}` is unknown"), format!("has `{name}` GPUs")),
+    };
+    let diagnostic = RULE
+        .diagnostic(message)
+        .at(pool.at.field("gpu"), label)
+        .why("the vendor decides the driver, the device plugin and the resource that pods request")
+        .help("set `vendor` to `nvidia`, `amd` or `intel` in the GPU declaration");
+    Some(diagnostic)
 }
 
 fn no_driver(cx: &Context, pool: &Pool, gpu: &PoolGpu) -> Option<Diagnostic> {
-    let is_nvidia = cx.design.gpu_vendor(pool) == GpuVendor::Nvidia;
+    let is_nvidia = cx.design.gpu_vendor(pool) == Some(GpuVendor::Nvidia);
     let needs_image = !cx.design.cluster.host_gpu_driver;
     (is_nvidia && needs_image && !is_known(&gpu.driver)).then(|| unknown_branch(pool, &gpu.driver))
 }
@@ -53,15 +62,16 @@ fn no_driver(cx: &Context, pool: &Pool, gpu: &PoolGpu) -> Option<Diagnostic> {
 /// Only NVIDIA drivers have major versions of 400 and above.
 fn foreign_driver(cx: &Context, pool: &Pool, gpu: &PoolGpu) -> Option<Diagnostic> {
     let is_nvidias = Version::parse(&gpu.driver)?.major() >= 400;
-    (is_nvidias && cx.design.gpu_vendor(pool) != GpuVendor::Nvidia).then(|| {
-        let message = format!(
-            "{} is an NVIDIA driver version, but pool `{}` has no NVIDIA GPUs",
-            gpu.driver, pool.name
-        );
-        Diagnostic::warning(RULE.code, message)
-            .at(pool.at.field("gpu.driver"), "here")
-            .help("use a driver version from the GPU's vendor, such as `\"6.4\"` for AMD")
-    })
+    (is_nvidias && cx.design.gpu_vendor(pool).is_some_and(|vendor| vendor != GpuVendor::Nvidia))
+        .then(|| {
+            let message = format!(
+                "{} is an NVIDIA driver version, but pool `{}` has no NVIDIA GPUs",
+                gpu.driver, pool.name
+            );
+            Diagnostic::warning(RULE.code, message)
+                .at(pool.at.field("gpu.driver"), "here")
+                .help("use a driver version from the GPU's vendor, such as `\"6.4\"` for AMD")
+        })
 }
 
 /// Whether `version` is a full version or a known driver branch.

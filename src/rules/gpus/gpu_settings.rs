@@ -1,6 +1,6 @@
 use crate::language::design::devices::Gpus;
 use crate::language::design::{
-    ComputePartition, GpuVendor, Host, MemoryPartition, Pool, PoolRole, SharingMode, Suggest as _,
+    ComputePartition, Host, MemoryPartition, Pool, PoolRole, SharingMode, Suggest as _,
 };
 use crate::rules::{
     Check::Plain, Context, Coverage::*, Rule, manifests, queues, report_all, workloads,
@@ -38,10 +38,9 @@ fn check(cx: &Context, report: &mut Report) {
 }
 
 fn no_settings(cx: &Context, pool: &Pool, host: &Host) -> Option<Diagnostic> {
-    let gpus = host.system.gpus().count();
-    (gpus > 0 && pool.gpu.is_none() && pool.role == PoolRole::Declared).then(|| {
-        missing_gpu_block(pool, &host.system.title, gpus).help(example(cx.design.gpu_vendor(pool)))
-    })
+    let (gpus, vendor) = (host.system.gpus().count(), cx.design.vendor_facts(pool)?);
+    (gpus > 0 && pool.gpu.is_none() && pool.role == PoolRole::Declared)
+        .then(|| missing_gpu_block(pool, &host.system.title, gpus).help(vendor.example))
 }
 
 fn missing_gpu_block(pool: &Pool, system: &str, gpus: usize) -> Diagnostic {
@@ -51,17 +50,6 @@ fn missing_gpu_block(pool: &Pool, system: &str, gpus: usize) -> Diagnostic {
         .at(pool.at.head, "`gpu { … }` is not set")
         .at(pool.at.field("hosts"), format!("`{system}` has {gpus}"))
         .why("no driver or device plugin would be installed on the pool's nodes")
-}
-
-fn example(vendor: GpuVendor) -> &'static str {
-    match vendor {
-        GpuVendor::Nvidia => "add `gpu { driver = \"580\" }`",
-        GpuVendor::Amd => "add `gpu { driver = \"6.4\" }`",
-        GpuVendor::Intel => {
-            "add `gpu { driver = \"1.22\" }` for Gaudi accelerators; for other Intel GPUs, \
-            remove the `gpu` devices from the system, and install Intel's device plugin yourself"
-        }
-    }
 }
 
 fn no_gpus(pool: &Pool, host: &Host) -> Option<Diagnostic> {

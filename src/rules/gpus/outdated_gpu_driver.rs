@@ -31,7 +31,7 @@ fn check(cx: &Context, report: &mut Report) {
 
 fn check_nvidia(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
     let gpu = pool.gpu.as_ref()?;
-    if cx.design.gpu_vendor(pool) != GpuVendor::Nvidia {
+    if cx.design.gpu_vendor(pool) != Some(GpuVendor::Nvidia) {
         return None;
     }
 

@@ -155,7 +155,7 @@ fn check_driver_image(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
     let driver = &pool.gpu.as_ref()?.driver;
     let is_provided =
         cluster.has_gpu_driver() || cluster.supplier(Component::GpuOperator).is_owner();
-    if is_provided || cx.design.gpu_vendor(pool) != GpuVendor::Nvidia {
+    if is_provided || cx.design.gpu_vendor(pool) != Some(GpuVendor::Nvidia) {
         return None;
     }
 

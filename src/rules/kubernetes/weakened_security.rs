@@ -58,8 +58,9 @@ fn visible_gpus(cx: &Context) -> Option<Diagnostic> {
     }
 
     let at = cluster.at.set("login")?;
-    cx.pools()
-        .find(|(_, pool)| pool.gpu.is_some() && cx.design.gpu_vendor(pool) == GpuVendor::Nvidia)?;
+    cx.pools().find(|(_, pool)| {
+        pool.gpu.is_some() && cx.design.gpu_vendor(pool) == Some(GpuVendor::Nvidia)
+    })?;
 
     Some(
         RULE.diagnostic("users may see GPUs that they did not request")

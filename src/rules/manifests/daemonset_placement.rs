@@ -136,7 +136,7 @@ impl Daemon<'_> {
             })?;
 
         let design = self.cx.design;
-        design.pools.iter().find(|pool| design.gpu_vendor(pool) == vendor)
+        design.pools.iter().find(|pool| design.gpu_vendor(pool) == Some(vendor))
     }
 }
 

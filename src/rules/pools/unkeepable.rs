@@ -75,7 +75,7 @@ fn obstacle(design: &Design, pool: &Pool, kept: Kept) -> Option<Obstacle> {
 }
 
 fn toolkit_obstacle(design: &Design, pool: &Pool) -> Option<Obstacle> {
-    if pool.gpu.is_none() || design.gpu_vendor(pool) != GpuVendor::Nvidia {
+    if pool.gpu.is_none() || design.gpu_vendor(pool) != Some(GpuVendor::Nvidia) {
         return None;
     }
     if design.cluster.supplier(Component::GpuOperator).is_owner() {
@@ -109,11 +109,7 @@ fn firmware_obstacle(design: &Design, pool: &Pool) -> Option<Obstacle> {
 
 fn kernel_obstacle(design: &Design, pool: &Pool) -> Option<Obstacle> {
     let cluster = &design.cluster;
-    let operator_has_driver = match design.gpu_vendor(pool) {
-        GpuVendor::Nvidia => true,
-        GpuVendor::Amd => cluster.mirror.is_some(),
-        GpuVendor::Intel => false,
-    };
+    let operator_has_driver = design.operator_has_driver(pool);
     let installs_operator = !cluster.supplier(Component::GpuOperator).is_owner();
     if pool.gpu.is_some() && installs_operator && operator_has_driver && !cluster.has_gpu_driver() {
         return Some((

@@ -16,7 +16,7 @@ pub(super) fn add(cx: &Context, list: &mut List) {
             add_system(cx, pool, host, list);
         }
         for gpu in cx.design.gpu_models(pool) {
-            add_gpu(cx.design.gpu_vendor(pool), gpu, list);
+            add_gpu(gpu, list);
         }
     }
 
@@ -118,10 +118,10 @@ fn add_system(cx: &Context, pool: &Pool, host: &Host, list: &mut List) {
     }
 }
 
-fn add_gpu(vendor: GpuVendor, gpu: &Gpu, list: &mut List) {
-    let field = match vendor {
-        GpuVendor::Nvidia if gpu.generation().is_none() => "compute_capability",
-        GpuVendor::Amd if gpu.architecture.is_none() => "architecture",
+fn add_gpu(gpu: &Gpu, list: &mut List) {
+    let field = match gpu.vendor() {
+        Some(GpuVendor::Nvidia) if gpu.generation().is_none() => "compute_capability",
+        Some(GpuVendor::Amd) if gpu.architecture.is_none() => "architecture",
         _ => return,
     };
     list.add("AIC0808", &format!("GPU `{}`", gpu.name), &format!("it sets no `{field}`"));

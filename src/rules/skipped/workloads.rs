@@ -20,7 +20,7 @@ pub(super) fn add(cx: &Context, list: &mut List) {
         }
 
         let has_toolkit =
-            matches!(cx.design.gpu_vendor(program.pool), GpuVendor::Nvidia | GpuVendor::Amd);
+            cx.design.vendor_facts(program.pool).is_some_and(|vendor| vendor.has_toolkit_tags);
         if has_toolkit && !names_toolkit(program.image.0) {
             list.add(
                 "AIC0809",

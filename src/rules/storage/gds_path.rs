@@ -80,7 +80,7 @@ fn check_pools(cx: &Context, id: StorageId, storage: &Storage) -> Option<Diagnos
 }
 
 fn obstacle(cx: &Context, storage: &Storage, pool: &Pool) -> Option<String> {
-    let is_nvidia = cx.design.gpu_vendor(pool) == GpuVendor::Nvidia;
+    let is_nvidia = cx.design.gpu_vendor(pool) == Some(GpuVendor::Nvidia);
     let models = cx.design.gpu_models(pool);
     if let Some(gpu) = models.iter().find(|gpu| !is_nvidia || !gpu.has_direct_storage()) {
         return Some(format!("the `{}` GPUs of pool `{}` do not support it", gpu.name, pool.name));
@@ -159,7 +159,7 @@ fn no_nvidia(cx: &Context, storage: &Storage) -> Option<Diagnostic> {
     let mut vendors = cx
         .pools()
         .filter(|(_, pool)| pool.gpu.is_some())
-        .map(|(_, pool)| cx.design.gpu_vendor(pool))
+        .filter_map(|(_, pool)| cx.design.gpu_vendor(pool))
         .peekable();
     let first = *vendors.peek()?;
     vendors.all(|vendor| vendor != GpuVendor::Nvidia).then(|| {

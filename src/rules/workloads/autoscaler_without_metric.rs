@@ -74,7 +74,7 @@ fn not_installed(cluster: &Cluster, workload: &Workload) -> Diagnostic {
 
 fn without_dcgm(cx: &Context, workload: &Workload, pool: &Pool) -> Option<Diagnostic> {
     workload.autoscale().iter().find(|scale| scale.metric == Metric::GpuUtilisation)?;
-    if pool.gpu.is_some() && cx.design.gpu_vendor(pool) == GpuVendor::Nvidia {
+    if pool.gpu.is_some() && cx.design.gpu_vendor(pool) == Some(GpuVendor::Nvidia) {
         return None;
     }
 

@@ -43,7 +43,8 @@ fn check_program(cx: &Context, program: &Program) -> Option<Diagnostic> {
         };
         let medium = ranks.medium(1, degree.size);
         // Gaudi cards have Ethernet ports between them, which no system describes.
-        if medium != Medium::Direct && cx.design.gpu_vendor(program.pool) == GpuVendor::Intel {
+        if medium != Medium::Direct && cx.design.gpu_vendor(program.pool) == Some(GpuVendor::Intel)
+        {
             let message =
                 format!("the links between the Gaudi cards of {} are not checked", program.name);
             let advice = RULE.diagnostic(message).with_severity(Severity::Advice);

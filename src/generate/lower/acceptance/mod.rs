@@ -15,7 +15,7 @@ use super::kubernetes::workloads::test_pod;
 use super::object::{Document, ObjectBuilder};
 use crate::generate::Compilation;
 use crate::language::design::{
-    Access, Addition, Component, Design, GpuVendor, HostId, Pool, PoolId, Rdma, Volume, Workload,
+    Access, Addition, Component, Design, HostId, Pool, PoolId, Rdma, Volume, Workload,
 };
 use crate::support::versions;
 
@@ -76,7 +76,7 @@ pub(crate) fn tests_checkpoint(design: &Design, workload: &Workload) -> bool {
 fn tested_pools(design: &Design) -> impl Iterator<Item = (PoolId, &Pool)> {
     design.pools.with_ids().filter(|(_, pool)| {
         let is_whole = pool.gpu.as_ref().is_some_and(|gpu| !gpu.own_plugin_config());
-        is_whole && !pool.hosts.is_empty() && design.gpu_vendor(pool) != GpuVendor::Intel
+        is_whole && design.vendor_facts(pool).is_some_and(|vendor| vendor.uses_nccl)
     })
 }
 
@@ -98,15 +98,11 @@ fn fail_on_exit_code() -> PodFailurePolicy {
 /// A job that succeeds if a pod of the pool can use a GPU.
 fn smoke_test(c: &Compilation, id: PoolId) -> Vec<Document> {
     let pool = &c.design.pools[id];
-    let command: &[&str] = match c.design.gpu_vendor(pool) {
-        GpuVendor::Nvidia => &["sh", "-c", "PATH=$PATH:/usr/local/nvidia/bin nvidia-smi -L"],
-        GpuVendor::Amd => &["sh", "-c", "exec 3<>/dev/kfd && ls /dev/dri/renderD*"],
-        GpuVendor::Intel => &["sh", "-c", "ls /dev/accel/accel*"],
-    };
+    let Some(vendor) = c.design.vendor_facts(pool) else { return Vec::new() };
     let workload = test_pod::workload(c, id, NAMESPACE, &format!("smoke-{}", pool.name));
     let workload = Workload {
         image: versions::GPU_TEST.into(),
-        command: strings(command.iter().copied()),
+        command: strings(["sh", "-c", vendor.smoke_test]),
         ..test_pod::with_one_gpu(c, workload)
     };
     let Some((template, mut documents)) = test_pod::pod(c, &workload) else { return Vec::new() };

@@ -37,7 +37,7 @@ pub(super) fn lower(c: &Compilation, artifacts: &mut Artifacts) {
         ];
         let has_rails = pool.hosts.len() > 1 && has_verbs(pool);
         for (kind, images) in kinds.into_iter().filter(|(kind, _)| has_rails || *kind != "rails") {
-            let image = images[usize::from(c.design.gpu_vendor(pool) == GpuVendor::Amd)];
+            let image = images[usize::from(c.design.gpu_vendor(pool) == Some(GpuVendor::Amd))];
             let path = format!("acceptance/{kind}/{}.yaml", pool.name);
             artifacts.objects(path, daemon_set(c, id, pool, kind, image));
         }
@@ -58,7 +58,7 @@ pub(super) fn volumes(
 }
 
 pub(super) fn pytorch_image(design: &design::Design, pool: &Pool) -> &'static str {
-    if design.gpu_vendor(pool) == GpuVendor::Amd {
+    if design.gpu_vendor(pool) == Some(GpuVendor::Amd) {
         return versions::AMD_PYTORCH;
     }
 

@@ -310,7 +310,8 @@ impl Assumptions<'_> {
             );
         }
 
-        for pool in design.pools.iter().filter(|pool| design.gpu_vendor(pool) == GpuVendor::Nvidia)
+        for pool in
+            design.pools.iter().filter(|pool| design.gpu_vendor(pool) == Some(GpuVendor::Nvidia))
         {
             if pool.gpu.as_ref().is_some_and(|gpu| Modules::of(design, pool, gpu).peer_memory) {
                 let module =
@@ -567,7 +568,7 @@ impl Assumptions<'_> {
             cluster.supplier(Component::GpuOperator).is_owner() || cluster.has_gpu_driver();
         if has_driver && let Some(gpu) = &pool.gpu {
             let mut fact = format!("The installed GPU driver is {}", gpu.driver);
-            if design.gpu_vendor(pool) == GpuVendor::Amd {
+            if design.gpu_vendor(pool) == Some(GpuVendor::Amd) {
                 fact += ", or the kernel's own if it supports the GPUs";
             }
             self.unless_set(&pool.at, "gpu.driver", fact);

@@ -362,7 +362,7 @@ fn modules(c: &Compilation, pool: &Pool) -> Vec<Value> {
 
 fn gpu_modules(c: &Compilation, pool: &Pool) -> Vec<Value> {
     let Some(gpu) = &pool.gpu else { return Vec::new() };
-    if c.design.gpu_vendor(pool) != GpuVendor::Nvidia {
+    if c.design.gpu_vendor(pool) != Some(GpuVendor::Nvidia) {
         return Vec::new();
     }
 
@@ -429,10 +429,8 @@ fn sandbox(runtime: Runtime) -> Option<&'static str> {
 }
 
 fn gpu_extensions(c: &Compilation, pool: &Pool) -> Vec<&'static str> {
-    if pool.gpu.is_none() {
-        return Vec::new();
-    }
-    let (system, vendor) = (&c.design.hosts[pool.hosts[0]].system, c.design.gpu_vendor(pool));
+    let Some(vendor) = pool.gpu.as_ref().and(c.design.gpu_vendor(pool)) else { return Vec::new() };
+    let system = &c.design.hosts[pool.hosts[0]].system;
     let is_old = vendor == GpuVendor::Nvidia
         && system.gpu_model().is_some_and(|gpu| !gpu.has_open_modules());
     let is_lts = vendor == GpuVendor::Nvidia
@@ -442,7 +440,7 @@ fn gpu_extensions(c: &Compilation, pool: &Pool) -> Vec<&'static str> {
     } else if is_lts {
         LTS_EXTENSIONS
     } else {
-        driver(vendor)
+        vendor.facts().talos_extensions
     }
     .to_vec();
     if system.needs_fabric_manager() {
@@ -463,17 +461,6 @@ const PRE_TURING_EXTENSIONS: &[&str] =
 /// Talos support matrix.
 const LTS_EXTENSIONS: &[&str] =
     &["siderolabs/nvidia-container-toolkit-lts", "siderolabs/nvidia-open-gpu-kernel-modules-lts"];
-
-fn driver(vendor: GpuVendor) -> &'static [&'static str] {
-    match vendor {
-        GpuVendor::Nvidia => &[
-            "siderolabs/nvidia-container-toolkit-production",
-            "siderolabs/nvidia-open-gpu-kernel-modules-production",
-        ],
-        GpuVendor::Amd => &["siderolabs/amdgpu"],
-        GpuVendor::Intel => &[],
-    }
-}
 
 /// A host's documents: its hostname and network patch, and its link aliases.
 fn machine(c: &Compilation, host: HostId) -> Vec<Document> {

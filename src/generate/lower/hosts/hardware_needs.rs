@@ -28,7 +28,7 @@ impl HardwareNeeds {
     pub fn of(c: &Compilation, pool: &Pool) -> Self {
         let mut needs = Self::of_rails(c, pool);
         let Some(gpu) = &pool.gpu else { return needs };
-        if c.design.gpu_vendor(pool) != GpuVendor::Nvidia || pool.passes_gpus() {
+        if c.design.gpu_vendor(pool) != Some(GpuVendor::Nvidia) || pool.passes_gpus() {
             return needs;
         }
 

@@ -189,7 +189,7 @@ pub(super) fn kernel_effects(c: &Compilation, pool: &Pool) -> Vec<&'static Effec
 /// Source: NVIDIA/nvidia-container-toolkit, `nvidia-ctk runtime configure`.
 pub(super) fn nvidia_handler(c: &Compilation, pool: &Pool) -> Option<HostFile> {
     let design = &c.design;
-    let has_nvidia = pool.gpu.is_some() && design.gpu_vendor(pool) == GpuVendor::Nvidia;
+    let has_nvidia = pool.gpu.is_some() && design.gpu_vendor(pool) == Some(GpuVendor::Nvidia);
     let finds_toolkit = design.cluster.distribution.has(Capability::OwnRuntime);
     if !has_nvidia || !design.keeps(pool, Kept::Toolkit) || finds_toolkit {
         return None;
@@ -276,7 +276,7 @@ fn modules(c: &Compilation, pool: &Pool) -> Option<HostFile> {
 
 /// New libraries do not work with the loaded module. Source: kubespray, issue 8540.
 fn holds_driver(c: &Compilation, pool: &Pool) -> bool {
-    let has_nvidia = pool.gpu.is_some() && c.design.gpu_vendor(pool) == GpuVendor::Nvidia;
+    let has_nvidia = pool.gpu.is_some() && c.design.gpu_vendor(pool) == Some(GpuVendor::Nvidia);
     has_nvidia
         && c.design.cluster.host_gpu_driver
         && c.design.os_of(pool).family() == Family::Ubuntu
@@ -506,7 +506,7 @@ fn stated_sysctls(c: &Compilation, pool: &Pool) -> String {
 
 fn modprobe(c: &Compilation, pool: &Pool) -> String {
     let mut out = String::from("# /etc/modprobe.d/90-aic.conf\n");
-    if pool.gpu.is_some() && c.design.gpu_vendor(pool) == GpuVendor::Nvidia {
+    if pool.gpu.is_some() && c.design.gpu_vendor(pool) == Some(GpuVendor::Nvidia) {
         out.push_str(
             "# the GPU Operator loads NVIDIA's driver from a container: the in-tree driver must \
             not take the GPU\nblacklist nouveau\noptions nouveau modeset=0\n",

@@ -59,7 +59,7 @@ fn without_programs(c: &Compilation, pool: &Pool) -> Vec<String> {
     }
 
     match (c.design.gpu_vendor(pool), &pool.gpu) {
-        (GpuVendor::Nvidia, Some(gpu)) if cluster.host_gpu_driver && !pool.passes_gpus() => {
+        (Some(GpuVendor::Nvidia), Some(gpu)) if cluster.host_gpu_driver && !pool.passes_gpus() => {
             out.push(format!("NVIDIA driver {}", gpu.driver));
             if c.design.keeps_toolkit() {
                 out.push("the NVIDIA Container Toolkit".into());
@@ -80,7 +80,9 @@ fn without_programs(c: &Compilation, pool: &Pool) -> Vec<String> {
                 );
             }
         }
-        (GpuVendor::Amd, Some(gpu)) if cluster.mirror.is_none() || cluster.host_gpu_driver => {
+        (Some(GpuVendor::Amd), Some(gpu))
+            if cluster.mirror.is_none() || cluster.host_gpu_driver =>
+        {
             // Only AMD's build of the driver gives a NIC access to GPU memory.
             let alternative = if pool.rdma.is_some() {
                 ""
@@ -89,13 +91,13 @@ fn without_programs(c: &Compilation, pool: &Pool) -> Vec<String> {
             };
             out.push(format!("the amdgpu driver from ROCm {}{alternative}", gpu.driver))
         }
-        (GpuVendor::Intel, Some(gpu)) => out.push(format!(
+        (Some(GpuVendor::Intel), Some(gpu)) => out.push(format!(
             "the Gaudi driver and firmware {}, and habana-container-runtime as the containerd \
             runtime handler `habana`. With kubeadm, declare it in /etc/containerd/conf.d, because \
             the installation can replace config.toml",
             gpu.driver
         )),
-        (GpuVendor::Nvidia | GpuVendor::Amd | GpuVendor::Intel, _) => {}
+        (Some(GpuVendor::Nvidia | GpuVendor::Amd | GpuVendor::Intel) | None, _) => {}
     }
 
     if cluster.host_gpu_driver {

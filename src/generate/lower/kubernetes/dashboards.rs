@@ -100,7 +100,7 @@ fn gpus(input: &Input) -> Vec<Panel> {
 }
 
 fn has_gpus(input: &Input, vendor: GpuVendor) -> bool {
-    input.gpu_pools().any(|(_, pool)| input.design().gpu_vendor(pool) == vendor)
+    input.gpu_pools().any(|(_, pool)| input.design().gpu_vendor(pool) == Some(vendor))
 }
 
 fn vendor_panels(vendor: GpuVendor) -> Vec<Panel> {

@@ -315,7 +315,7 @@ fn of_hosts(c: &Compilation, id: PoolId) -> Vec<String> {
 fn host_software(c: &Compilation, pool: &Pool) -> Vec<String> {
     let driver = pool.gpu.as_ref().map(|gpu| &gpu.driver);
     let mut texts = Vec::from_iter(Prerequisite::of_pool(c, pool).into_iter().map(|it| it.text));
-    if c.design.cluster.os == Os::Talos && c.design.gpu_vendor(pool) == GpuVendor::Nvidia {
+    if c.design.cluster.os == Os::Talos && c.design.gpu_vendor(pool) == Some(GpuVendor::Nvidia) {
         let extensions = |version| {
             format!("the system extensions with NVIDIA driver {version} and the container toolkit")
         };

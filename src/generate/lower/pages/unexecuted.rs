@@ -211,7 +211,7 @@ fn has_rdma(design: &Design, is_meant: fn(Rdma) -> bool) -> bool {
 }
 
 fn gpu_vendors(design: &Design) -> impl Iterator<Item = GpuVendor> {
-    design.pools.iter().filter(|pool| pool.gpu.is_some()).map(|pool| design.gpu_vendor(pool))
+    design.pools.iter().filter(|pool| pool.gpu.is_some()).filter_map(|pool| design.gpu_vendor(pool))
 }
 
 fn table<'a>(features: impl IntoIterator<Item = &'a Feature>) -> String {

@@ -140,11 +140,8 @@ fn of_host(c: &Compilation, id: PoolId, host: HostId) -> Hardware {
         has_topology_policy: pool.numa_policy != NumaPolicy::None,
         split_ports: split_ports(system),
         gpus: system.gpus().count(),
-        gpu_vendor: match c.design.gpu_vendor(pool) {
-            GpuVendor::Nvidia => "0x10de",
-            GpuVendor::Amd => "0x1002",
-            GpuVendor::Intel => "0x1da3",
-        },
+        // A host without GPUs is checked for those of the most common vendor.
+        gpu_vendor: c.design.gpu_vendor(pool).unwrap_or(GpuVendor::Nvidia).facts().pci_id,
         gpu_driver: gpu_driver(c, pool, host),
         disks: disks(c, host),
         infiniband_interfaces: infiniband_interfaces(c, host),
@@ -212,12 +209,14 @@ fn gpu_driver(c: &Compilation, pool: &Pool, host: HostId) -> Option<GpuDriver> {
         return None;
     }
 
-    let (module, has_operator) = match c.design.gpu_vendor(pool) {
-        GpuVendor::Nvidia => ("nvidia", true),
-        GpuVendor::Amd => ("amdgpu", cluster.mirror.is_some()),
+    let vendor = c.design.gpu_vendor(pool)?;
+    let module = match vendor {
+        GpuVendor::Nvidia => "nvidia",
+        GpuVendor::Amd => "amdgpu",
         GpuVendor::Intel => return None,
     };
-    let systems = c.design.gpu_vendor(pool).systems_with_driver(&gpu.driver);
+    let has_operator = c.design.operator_has_driver(pool);
+    let systems = vendor.systems_with_driver(&gpu.driver);
     let mut needs = HardwareNeeds::default();
     if cluster.host_gpu_driver {
         needs = HardwareNeeds::of(c, pool);

@@ -35,7 +35,10 @@ impl Mode {
         let mut modes = Vec::from_iter(pool.offers_rdma().then_some(Rdma));
         let Some(gpu) = &pool.gpu else { return modes };
 
-        modes.extend((design.gpu_vendor(pool) != GpuVendor::Nvidia).then_some(OtherVendor));
+        modes.extend(
+            (design.gpu_vendor(pool).is_some_and(|vendor| vendor != GpuVendor::Nvidia))
+                .then_some(OtherVendor),
+        );
         if let Some(mig) = &gpu.mig {
             let has_one_size = mig.layout.windows(2).all(|pair| pair[0] == pair[1]);
             let is_single = mig.strategy != MigStrategy::Mixed && has_one_size;

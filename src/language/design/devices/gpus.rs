@@ -72,7 +72,7 @@ impl<'a> Gpus<'a> {
             (None, None) => Division::Whole,
         };
 
-        let vendor = design.gpu_vendor(pool);
+        let vendor = design.gpu_vendor(pool)?;
         Some(Self { design, pool, vendor, allocator, division, sharing: settings.sharing.as_ref() })
     }
 
@@ -225,15 +225,11 @@ impl<'a> Gpus<'a> {
 
 /// The resource name of an undivided GPU.
 pub fn whole_resource(design: &Design, pool: &Pool) -> &'static str {
-    if pool.passes_gpus() { "nvidia.com/pgpu" } else { vendor_resource(design.gpu_vendor(pool)) }
-}
-
-/// The vendor's resource name, which is also the taint key of its nodes.
-pub fn vendor_resource(vendor: GpuVendor) -> &'static str {
-    match vendor {
-        GpuVendor::Nvidia => "nvidia.com/gpu",
-        GpuVendor::Amd => "amd.com/gpu",
-        GpuVendor::Intel => "habana.ai/gaudi",
+    match design.vendor_facts(pool) {
+        _ if pool.passes_gpus() => "nvidia.com/pgpu",
+        Some(vendor) => vendor.resource,
+        // No node of the pool advertises a GPU. The error about a request needs a name for it.
+        None => GpuVendor::Nvidia.facts().resource,
     }
 }
 

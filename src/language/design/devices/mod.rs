@@ -11,6 +11,7 @@ pub(crate) mod layouts;
 mod ports;
 pub(crate) mod roles;
 pub mod support;
+mod vendors;
 
 pub use agents::*;
 pub use gpus::*;

@@ -64,7 +64,7 @@ pub(crate) fn brings_feature_discovery(design: &Design) -> bool {
         .pools
         .iter()
         .filter(|pool| pool.gpu.is_some())
-        .map(|it| design.gpu_vendor(it))
+        .filter_map(|it| design.gpu_vendor(it))
         .peekable();
 
     // It labels only NVIDIA's GPUs, and `images.csv` would lack its image.

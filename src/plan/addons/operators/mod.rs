@@ -272,7 +272,7 @@ fn for_gpu(c: &Context, vendor: GpuVendor) -> Option<String> {
     c.design
         .pools
         .iter()
-        .find(|p| p.gpu.is_some() && c.design.gpu_vendor(p) == vendor)
+        .find(|p| p.gpu.is_some() && c.design.gpu_vendor(p) == Some(vendor))
         .map(|p| format!("{}.gpu", p.at.source))
 }
 

@@ -73,7 +73,9 @@ fn sources(c: &Context) -> Value {
     let d = &c.design;
     let mut classes = vec!["02", "0200", "0207", "0300", "0302"];
     // AMD Instinct and Gaudi are processing accelerators. Older Instincts are display controllers.
-    if d.pools.iter().any(|p| p.gpu.is_some() && d.gpu_vendor(p) != GpuVendor::Nvidia) {
+    if d.pools.iter().any(|p| {
+        p.gpu.is_some() && d.gpu_vendor(p).is_some_and(|vendor| vendor != GpuVendor::Nvidia)
+    }) {
         classes.extend(["0380", "12", "1200"]);
     }
     json!({ "pci": { "deviceClassWhitelist": classes, "deviceLabelFields": ["vendor"] } })

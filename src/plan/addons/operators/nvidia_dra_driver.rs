@@ -45,7 +45,7 @@ fn pools<'a>(c: &'a Context) -> impl Iterator<Item = (PoolId, &'a Pool)> {
     c.design
         .pools
         .with_ids()
-        .filter(move |(_, p)| claimed(p) && c.design.gpu_vendor(p) == GpuVendor::Nvidia)
+        .filter(move |(_, p)| claimed(p) && c.design.gpu_vendor(p) == Some(GpuVendor::Nvidia))
 }
 
 fn claims_gpus(pool: &Pool) -> bool {

@@ -61,7 +61,7 @@ pub(super) fn logical_volumes(design: &Design, pool: &Pool) -> Effects {
 }
 
 pub(super) fn nvidia_gpus(design: &Design, pool: &Pool) -> Effects {
-    if pool.gpu.is_none() || design.gpu_vendor(pool) != GpuVendor::Nvidia {
+    if pool.gpu.is_none() || design.gpu_vendor(pool) != Some(GpuVendor::Nvidia) {
         return Vec::new();
     }
     if pool.passes_gpus() {
@@ -82,7 +82,7 @@ pub(super) fn nvidia_gpus(design: &Design, pool: &Pool) -> Effects {
 /// The operator builds a driver only if a mirror can store its image.
 pub(super) fn amd_gpus(design: &Design, pool: &Pool) -> Effects {
     let Some(gpu) = &pool.gpu else { return Vec::new() };
-    if design.gpu_vendor(pool) != GpuVendor::Amd {
+    if design.gpu_vendor(pool) != Some(GpuVendor::Amd) {
         return Vec::new();
     }
 

@@ -3,7 +3,7 @@
 use k8s_openapi::api::core::v1::EnvVar;
 
 use super::Template;
-use crate::language::design::{Addition, Component, Design, GpuVendor, Pool, Rdma};
+use crate::language::design::{Addition, Component, Design, Pool, Rdma};
 use crate::plan::objects::kinds::env_var;
 use crate::plan::simulate::collectives;
 
@@ -111,7 +111,7 @@ pub(super) fn reasons(template: &Template) -> Vec<Reason> {
 
 /// Comments are omitted if the design sets the variables or the GPUs do not use NCCL.
 fn omits_reasons(template: &Template) -> bool {
-    template.cluster.design.gpu_vendor(template.pool) == GpuVendor::Intel
+    template.cluster.design.vendor_facts(template.pool).is_some_and(|vendor| !vendor.uses_nccl)
         || !template.adds(Addition::Variables)
         || template.pool.rdma.is_none()
         || template.sets_env("NCCL_NET")

@@ -226,7 +226,8 @@ impl Template<'_> {
     /// Whether a container without a GPU request would see the GPUs of its node. CUDA images set
     /// `NVIDIA_VISIBLE_DEVICES` to `all`.
     pub fn exposes_gpus(&self) -> bool {
-        self.pool.gpu.is_some() && self.cluster.design.gpu_vendor(self.pool) == GpuVendor::Nvidia
+        self.pool.gpu.is_some()
+            && self.cluster.design.gpu_vendor(self.pool) == Some(GpuVendor::Nvidia)
     }
 
     /// The environment variables that aic derives from other settings.

@@ -3,7 +3,7 @@
 use k8s_openapi::api::core::v1::EnvVar;
 
 use super::Template;
-use crate::language::design::{GpuVendor, KvNetwork, KvTransfer, Rdma};
+use crate::language::design::{KvNetwork, KvTransfer, Rdma};
 use crate::plan::objects::kinds::env_var;
 
 /// The variables that set a pod's transfer role, its peer's DNS name and the allowed UCX
@@ -38,12 +38,10 @@ fn transports(template: &Template, network: KvNetwork) -> String {
         (KvNetwork::Rdma, Some(Rdma::Efa)) => "srd",
         (KvNetwork::Rdma, _) => "rc",
     };
-    let of_gpus = match design.gpu_vendor(pool) {
-        GpuVendor::Amd => "rocm_copy,rocm_ipc",
-        GpuVendor::Intel => "gaudi",
-        _ => "cuda_copy,cuda_ipc",
-    };
-    format!("{between_hosts},{of_gpus}")
+    match design.vendor_facts(pool) {
+        Some(vendor) => format!("{between_hosts},{}", vendor.ucx_transports),
+        None => between_hosts.into(),
+    }
 }
 
 /// The transfer role (`producer` or `consumer`) and the name of the peer.

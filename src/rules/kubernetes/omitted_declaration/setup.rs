@@ -122,7 +122,7 @@ fn without_root(cx: &Context, workload: &Workload, pool: &Pool) -> Option<Diagno
     // A container gets the device with the owner and mode that it has on the host.
     let has_rule = pool.files.values().any(|text| text.contains("kfd"));
     if most_gpus(workload) == 0
-        || cx.design.gpu_vendor(pool) != GpuVendor::Amd
+        || cx.design.gpu_vendor(pool) != Some(GpuVendor::Amd)
         || !cx.design.installs_cluster()
         || cx.design.cluster.distribution.has(Capability::ImmutableHosts)
         || has_rule

@@ -8,7 +8,7 @@ use crate::support::base::{Diagnostic, Report};
 pub(super) fn check(cx: &Context, report: &mut Report) {
     for (_, pool) in cx.pools() {
         let Some(gpu) = &pool.gpu else { continue };
-        let vendor = cx.design.gpu_vendor(pool);
+        let Some(vendor) = cx.design.gpu_vendor(pool) else { continue };
         // AMD has a DRA driver, but the bundle does not install it.
         let has_dra = vendor == GpuVendor::Amd
             && cx.design.cluster.supplier(Component::GpuOperator).is_owner();

@@ -153,7 +153,7 @@ fn check_passthrough(cx: &Context, pool: &Pool) -> Vec<Diagnostic> {
 }
 
 fn check_gpu_platform(cx: &Context, pool: &Pool, host: &Host) -> Option<Diagnostic> {
-    let passed = cx.design.gpu_vendor(pool) == GpuVendor::Nvidia
+    let passed = cx.design.gpu_vendor(pool) == Some(GpuVendor::Nvidia)
         && host.system.architecture() == Architecture::Amd64;
     (!passed).then(|| {
         let message = format!(

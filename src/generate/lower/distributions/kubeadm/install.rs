@@ -72,7 +72,7 @@ fn services(design: &Design, pool: &Pool) -> Step {
 
 /// Preflight looks for a step of this name.
 fn toolkit_config(design: &Design, pool: &Pool) -> Option<Step> {
-    let has_nvidia = pool.gpu.is_some() && design.gpu_vendor(pool) == GpuVendor::Nvidia;
+    let has_nvidia = pool.gpu.is_some() && design.gpu_vendor(pool) == Some(GpuVendor::Nvidia);
     let title = "Check containerd's file for NVIDIA's toolkit";
     let step =
         Step::new(effects::KUBERNETES, "toolkit-config", title, "aic-kubeadm toolkit-config");

@@ -60,7 +60,7 @@ fn vendor_pools<'a>(input: &'a Input<'a>, vendor: GpuVendor) -> impl Iterator<It
     let pools = input.design().pools.with_ids();
     pools
         .filter_map(|(id, pool)| Some((id, pool, pool.gpu.as_ref()?)))
-        .filter(move |(_, pool, _)| input.design().gpu_vendor(pool) == vendor)
+        .filter(move |(_, pool, _)| input.design().gpu_vendor(pool) == Some(vendor))
 }
 
 /// The NVIDIA GPU pools that use the given allocation mode.

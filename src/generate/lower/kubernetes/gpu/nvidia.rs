@@ -265,7 +265,7 @@ impl<'a> Policy<'a> {
         let design = self.input.design();
         let skips_sample = self.input.gpu_pools().any(|(_, pool)| {
             design.unsupported_gpu(pool, &image).is_some()
-                || design.gpu_vendor(pool) == GpuVendor::Nvidia
+                || design.gpu_vendor(pool) == Some(GpuVendor::Nvidia)
                     && design.missing_driver(pool, &image).is_some()
         });
 

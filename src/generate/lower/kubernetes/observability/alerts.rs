@@ -577,10 +577,10 @@ impl<'a> PoolAlerts<'a> {
     /// informational and never moves a job.
     fn gpu_health(&self) -> Vec<Rule> {
         match self.input.design().gpu_vendor(self.pool) {
-            GpuVendor::Nvidia => self.nvidia_alerts(),
-            GpuVendor::Amd => self.amd_alerts(),
+            Some(GpuVendor::Nvidia) => self.nvidia_alerts(),
+            Some(GpuVendor::Amd) => self.amd_alerts(),
             // Its exporter is not part of the bundle.
-            GpuVendor::Intel => Vec::new(),
+            Some(GpuVendor::Intel) | None => Vec::new(),
         }
     }
 
