@@ -531,12 +531,16 @@ fn derive_nodes(
         Some(before) => before.nodes.without_pods(),
         None => Nodes::hosts(design, topology),
     };
+    // Patches and Helm values cannot be derived from an incomplete design.
+    let is_complete = !lang.has_errors();
+    let mut addons =
+        if is_complete { Addons::with_patches(design, lang) } else { Addons::default() };
     nodes.add_pods(design, manifests);
 
     let context = addons::Context { design, topology, nodes: &nodes, manifests };
-    // Helm values cannot be derived from an incomplete design.
-    let addons =
-        if lang.has_errors() { Addons::default() } else { Addons::resolve(&context, lang) };
+    if is_complete {
+        addons = addons.resolve(&context, lang);
+    }
     let pods = addons.pods(&context);
     (nodes.addon_claims, nodes.addon_pods) = (addons.claims(&context, &pods), pods);
     nodes.unread_values = addons.unread_values();

@@ -213,7 +213,7 @@ impl<'a> Slot<'a> {
         for (file, content) in lower::unmirrored(c).files {
             let Content::Documents(documents) = content else { continue };
             for document in documents {
-                let names = lower::artifacts::patch::names(&file, &document.value);
+                let names = crate::plan::objects::patch::names(&file, &document.value);
                 if let Subject::PatchKey(target, keys) = &self.subject {
                     if names.iter().any(|name| matches(target, name)) {
                         out.extend(keys_below(&document.value, keys));

@@ -11,7 +11,7 @@ use crate::k8s::manifests::tree::Tree as _;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Object, Pods};
 use crate::language::design::{Capability, PodSecurity};
-use crate::plan::nodes::final_pod::FinalPod;
+use crate::plan::nodes::grants::Grants;
 use crate::plan::nodes::privileges::LOW_PORTS;
 use crate::support::base::Diagnostic;
 use crate::support::base::names::list_of;
@@ -24,7 +24,7 @@ pub(super) fn examine(
     bundle: &Artifacts,
     object: &Object,
     pods: &Pods,
-    pod: &FinalPod,
+    pod: &Grants,
 ) -> Option<Diagnostic> {
     if !c.design.cluster.distribution.has(Capability::PodConstraints) {
         return None;

@@ -9,7 +9,7 @@ use crate::k8s::manifests::security::{Violation, unsafe_sysctl, violations};
 use crate::k8s::manifests::{Manifest, Object, Pods, kinds};
 use crate::language::design::{Capability, Component, GENERATED, PodSecurity, Word as _};
 use crate::plan::namespaces::default_level;
-use crate::plan::nodes::final_pod::{FinalPod, Rails, Written};
+use crate::plan::nodes::grants::{Grants, Rails, Written};
 use crate::plan::nodes::privileges::{DevicePrivileges, IPC_LOCK};
 use crate::plan::pods::rails::GKE_PLUGIN_HOST_PATH;
 use crate::support::base::names::list_of;
@@ -39,7 +39,7 @@ pub(crate) fn examine(c: &Compilation, bundle: &Artifacts) -> Vec<Diagnostic> {
         // `c.nodes.pods` has one entry per item of `started`, in the same order.
         for ((object, pods), shape) in manifest.started().zip(&c.nodes.pods[manifest.workload]) {
             let written = Written { manifests: &c.manifests, manifest, object, pods };
-            let pod = FinalPod::written(&c.design, &c.nodes, written, shape);
+            let pod = Grants::written(&c.design, &c.nodes, written, shape);
 
             let level = level(c, &levels, manifest, &object.home);
             let found = admission(c, level, written, &pod)
@@ -123,12 +123,7 @@ fn is_raised(c: &Compilation, manifest: &Manifest, namespace: &str) -> bool {
         && !defined.any(|object| object.name == namespace)
 }
 
-fn admission(
-    c: &Compilation,
-    level: Level,
-    written: Written,
-    pod: &FinalPod,
-) -> Option<Diagnostic> {
+fn admission(c: &Compilation, level: Level, written: Written, pod: &Grants) -> Option<Diagnostic> {
     let (object, pods) = (written.object, written.pods);
     match level {
         Level::Enforced(name) => {
@@ -177,7 +172,7 @@ fn added_for_devices(
     c: &Compilation,
     level: &str,
     written: Written,
-    pod: &FinalPod,
+    pod: &Grants,
 ) -> Option<Violation> {
     let workload = &c.design.workloads[written.manifest.workload];
     let is_added = pod.rails == Rails::Added || pod.privileges.devices.shares_ipc;

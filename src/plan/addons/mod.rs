@@ -22,10 +22,10 @@ use crate::language::design::{Cni, Design};
 use crate::language::design::{Component, GatewayController, PodSecurity};
 use crate::language::lang::Lang;
 use crate::plan::nodes::Nodes;
+use crate::plan::objects::patch::Patches;
 use crate::plan::topology::Topology;
 use crate::support::base::compact::Order as _;
 use crate::support::base::folder::Folder;
-use crate::support::base::patterns::Patterns;
 use crate::support::base::{Diagnostic, Span};
 use crate::support::versions;
 use files::Files;
@@ -123,17 +123,25 @@ pub struct Addons {
     pub packaged: Vec<Release>,
     /// The operators that the design needs but the bundle does not install.
     pub existing: Vec<&'static Operator>,
-    /// The content of each of the design's patches.
-    pub patches: Vec<Value>,
-    pub(crate) patch_targets: Patterns,
+    pub(crate) patches: Patches,
     pub diagnostics: Vec<Diagnostic>,
 }
 
 impl Addons {
+    /// Reads only the patches, because the pods that they change decide which add-ons are needed.
+    pub fn with_patches(design: &Design, lang: &Lang) -> Self {
+        let (files, mut diagnostics) = (Files { lang, code: "AIC1413" }, Vec::new());
+        let mut bodies = Vec::new();
+        for patch in &design.patches {
+            let body = files.patch(patch).map_err(|error| diagnostics.push(*error));
+            bodies.push(body.unwrap_or_default());
+        }
+        Self { patches: Patches::new(design, bodies), diagnostics, ..Self::default() }
+    }
+
     /// Resolves the built-in add-ons that the design needs, and applies its declarations.
-    pub fn resolve(c: &Context, lang: &Lang) -> Self {
-        let mut addons =
-            Self { packaged: packaged_cni(c).into_iter().collect(), ..Self::default() };
+    pub fn resolve(self, c: &Context, lang: &Lang) -> Self {
+        let mut addons = Self { packaged: packaged_cni(c).into_iter().collect(), ..self };
         for (operator, source) in operators::wanted(c) {
             if operator.exists_in(&c.design.cluster).is_some() {
                 addons.existing.push(operator);
@@ -172,19 +180,13 @@ impl Addons {
 
     fn read_declarations(&mut self, c: &Context, lang: &Lang) {
         let files = Files { lang, code: "AIC1410" };
-        let mut errors = match validate::order(c.design, &files) {
+        let errors = match validate::order(c.design, &files) {
             Ok(order) => order
                 .into_iter()
                 .filter_map(|addon| self.customize(c, addon, &files).err())
                 .collect(),
             Err(cycle) => vec![cycle],
         };
-        let files = Files { lang, code: "AIC1413" };
-        for patch in &c.design.patches {
-            self.patches
-                .push(files.patch(patch).map_err(|error| errors.push(error)).unwrap_or_default());
-        }
-        self.patch_targets = Patterns::new(c.design.patches.iter().map(|patch| &*patch.target));
         self.diagnostics.extend(errors.into_iter().map(|error| *error));
     }
 

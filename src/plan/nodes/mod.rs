@@ -4,11 +4,12 @@
 pub mod admission;
 mod chart_resources;
 pub(crate) mod clouds;
+pub(crate) mod containers;
 pub(crate) mod defaults;
 pub(crate) mod described;
 pub(crate) mod dra;
 pub(crate) mod filter;
-pub(crate) mod final_pod;
+pub(crate) mod grants;
 pub mod levels;
 pub(crate) mod patched;
 pub mod placement;

@@ -1,9 +1,9 @@
 //! Pod shapes of workloads.
 
-use super::final_pod::containers::Part;
+use super::containers::Part;
 use std::sync::Arc;
 
-use super::final_pod::requested_gpus;
+use super::grants::requested_gpus;
 use super::rack_nvlink::RackNvlink;
 use super::resources::{
     CHANNELS, CLAIMED_PORTS, EFA_POD_PAGES, Resources, amount, by_claim, efa, hugepage_resource,

@@ -5,5 +5,6 @@ pub mod merge;
 pub mod metrics;
 pub mod object;
 pub(crate) mod owners;
+pub(crate) mod patch;
 pub mod proxy;
 pub mod yaml;

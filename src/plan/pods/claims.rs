@@ -11,7 +11,7 @@ use k8s_openapi::api::resource::v1::{
 use super::Cluster;
 use crate::language::design::{Design, Pool, Workload};
 use crate::plan::nodes::dra::{Claim, ClaimedRail, PCIE_ROOT, PORT_DRIVER, PortChoice};
-use crate::plan::nodes::final_pod::requested_gpus;
+use crate::plan::nodes::grants::requested_gpus;
 use crate::plan::nodes::rack_nvlink::RackNvlink;
 use crate::plan::nodes::resources::{GPU_CLASS, PORT_CLASS, gpu_class};
 use crate::plan::objects::kinds::non_empty;

@@ -3,7 +3,7 @@ use crate::k8s::manifests::Object;
 use crate::k8s::manifests::kinds;
 use crate::k8s::manifests::yaml::Node;
 use crate::language::design::{Auth, Route};
-use crate::plan::nodes::final_pod::most_gpus;
+use crate::plan::nodes::grants::most_gpus;
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, report_all};
 use crate::support::base::Span;
 use crate::support::base::{Diagnostic, Report, Severity};

@@ -1,6 +1,6 @@
 use crate::k8s::manifests::{Pods, kinds};
 use crate::language::design::{GENERATED, PoolRole};
-use crate::plan::nodes::final_pod::containers::requests_no_gpu;
+use crate::plan::nodes::containers::requests_no_gpu;
 use crate::plan::nodes::{gpu_resource, runtime};
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::pods::Pod;

@@ -1,5 +1,5 @@
 use crate::language::design::{Fabric, FabricId, Network, NetworkId, Pool, Storage, Workload};
-use crate::plan::nodes::final_pod::requested_gpus;
+use crate::plan::nodes::grants::requested_gpus;
 use crate::plan::nodes::resources::rail_rate;
 use crate::plan::topology::ports::{mbps, quantity};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};

@@ -1,7 +1,7 @@
 use crate::language::design::devices::{Division, Gpus};
 use crate::language::design::model_fit::{VLLM_UTILIZATION, fraction_for};
 use crate::language::design::{Engine, Gpu, Pool, Suggest as _, Workload, gpu_choice};
-use crate::plan::nodes::final_pod::containers::requests_no_gpu;
+use crate::plan::nodes::containers::requests_no_gpu;
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule, workloads};
 use crate::support::base::{Diagnostic, Quantity, Rational, Report, Severity};

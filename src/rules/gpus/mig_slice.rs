@@ -1,7 +1,7 @@
 use crate::k8s::manifests::{Manifest, Object, Pods};
 use crate::language::design::{Mig, MigStrategy, Pool, Suggest as _, Workload};
 use crate::plan::nodes::PodShape;
-use crate::plan::nodes::final_pod::requested_gpus;
+use crate::plan::nodes::grants::requested_gpus;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
 use crate::support::base::compact::set_of;
 use crate::support::base::{Diagnostic, Report, Severity, Span};

@@ -1,5 +1,5 @@
 use crate::language::design::{Host, Pool, Suggest as _};
-use crate::plan::nodes::final_pod::Written;
+use crate::plan::nodes::grants::Written;
 use crate::plan::nodes::rack_nvlink::RackNvlink;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::pods::{Pod, Source};

@@ -1,6 +1,6 @@
 //! The ways in which a design defeats the enforcers of a promise.
 
-use crate::plan::nodes::final_pod::containers::requests_no_gpu;
+use crate::plan::nodes::containers::requests_no_gpu;
 use std::path::Path;
 
 use super::promises::{Promise, limit_on_users};

@@ -2,7 +2,7 @@ use crate::k8s::manifests::Object;
 use crate::k8s::manifests::kinds;
 use crate::k8s::manifests::yaml::Node;
 use crate::language::design::Workload;
-use crate::plan::nodes::final_pod::most_gpus;
+use crate::plan::nodes::grants::most_gpus;
 use crate::rules::programs::has_gpus;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};

@@ -1,6 +1,6 @@
 use super::threads_per_core;
 use crate::language::design::{Manager, Suggest as _};
-use crate::plan::nodes::final_pod::containers::{Author, Container};
+use crate::plan::nodes::containers::{Author, Container};
 use crate::rules::pods::Pod;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::names::count_of;

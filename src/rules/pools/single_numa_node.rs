@@ -3,7 +3,7 @@ mod order;
 use std::collections::BTreeMap;
 
 use crate::language::design::{HostId, Manager, NumaPolicy, NumaScope, Pool, Suggest as _};
-use crate::plan::nodes::final_pod::containers::{Author, Containers};
+use crate::plan::nodes::containers::{Author, Containers};
 use crate::plan::nodes::resources::{format_amount, is_gpu};
 use crate::plan::nodes::{PodShape, Resources};
 use crate::plan::simulate::topology_manager::{Admission, Demand, is_strict};

@@ -1,6 +1,6 @@
 use crate::k8s::manifests::kinds;
 use crate::language::design::{Manager, Suggest as _};
-use crate::plan::nodes::final_pod::containers::{Author, Container, Containers};
+use crate::plan::nodes::containers::{Author, Container, Containers};
 use crate::rules::pods::Pod;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity, Span};

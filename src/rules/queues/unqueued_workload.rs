@@ -1,6 +1,6 @@
 use crate::language::design::schedulers::Waiting;
 use crate::language::design::{Suggest as _, Workload, WorkloadId, WorkloadWord};
-use crate::plan::nodes::final_pod::containers::requests_no_gpu;
+use crate::plan::nodes::containers::requests_no_gpu;
 use crate::rules::{Check::Plain, Context, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};
 

@@ -1,5 +1,5 @@
 use crate::language::design::{Fabric, HostId, Pool, Suggest as _, Workload};
-use crate::plan::nodes::final_pod::requested_gpus;
+use crate::plan::nodes::grants::requested_gpus;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all, workloads};
 use crate::support::base::{Diagnostic, Report, Severity};
 

@@ -5,7 +5,7 @@ use crate::k8s::manifests::kinds;
 use crate::k8s::manifests::validate::Verdict;
 use crate::language::design::{Component, GpuVendor, PodSecurity};
 use crate::plan::nodes::admission::certainly_selects;
-use crate::plan::nodes::final_pod::containers::requests_no_gpu;
+use crate::plan::nodes::containers::requests_no_gpu;
 use crate::plan::nodes::placement::Proof;
 use crate::plan::simulate::training::{Step, missing_rate};
 use crate::rules::Context;

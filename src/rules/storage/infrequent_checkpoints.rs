@@ -1,5 +1,5 @@
 use crate::language::design::{Checkpoint, Suggest as _, Workload};
-use crate::plan::nodes::final_pod::requested_gpus;
+use crate::plan::nodes::grants::requested_gpus;
 use crate::rules::{Calculation, Check::Computed, Context, Coverage::*, Rule};
 use crate::support::base::quantity::to_f64;
 use crate::support::base::{Diagnostic, Quantity, Severity};

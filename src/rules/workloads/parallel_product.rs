@@ -1,5 +1,5 @@
 use crate::language::design::{Edit, Parallel, Suggest as _, Workload};
-use crate::plan::nodes::final_pod::requested_gpus;
+use crate::plan::nodes::grants::requested_gpus;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::names::{count_of, grouped};
 use crate::support::base::{Diagnostic, Report, Severity};

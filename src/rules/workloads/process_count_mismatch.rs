@@ -1,7 +1,7 @@
 use crate::k8s::manifests::Object;
 use crate::k8s::manifests::kinds;
 use crate::language::design::Workload;
-use crate::plan::nodes::final_pod::GpuKind;
+use crate::plan::nodes::grants::GpuKind;
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::programs::{Command, Program, gpus, is_gpu};
 use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};

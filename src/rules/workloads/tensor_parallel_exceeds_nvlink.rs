@@ -1,6 +1,6 @@
 use super::process_count_mismatch::TENSOR;
 use crate::language::design::{GpuVendor, Parallel, Suggest as _, System, Workload};
-use crate::plan::nodes::final_pod::GpuKind;
+use crate::plan::nodes::grants::GpuKind;
 use crate::plan::simulate::ranks::{Job, Medium, Ranks};
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule};

@@ -1,7 +1,7 @@
 use super::model_does_not_fit::largest_gpu;
 use crate::language::design::model_fit::gib;
 use crate::language::design::{Model, Offload, Precision, Sharding, Workload};
-use crate::plan::nodes::final_pod::requested_gpus;
+use crate::plan::nodes::grants::requested_gpus;
 use crate::plan::simulate::training::state;
 use crate::rules::Calculation;
 use crate::rules::{Check, Context, Coverage::*, Rule};

@@ -102,7 +102,7 @@ pub(crate) fn grants(c: &Compilation) -> Vec<Grant<'_>> {
         }
     }
 
-    for (workload, pod) in c.nodes.final_pods(&c.design, &c.manifests) {
+    for (workload, pod) in c.nodes.grants(&c.design, &c.manifests) {
         let Some(account) = pod.account.name() else { continue };
 
         // The owner of an existing ServiceAccount decides which users it may run.

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::generate::Compilation;
 use crate::generate::lower::artifacts::patch::{
-    ignored_by_placement, is_applied, names, patch_document, selecting,
+    ignored_by_placement, is_applied, patch_document, selecting,
 };
 use crate::generate::lower::kubernetes::admission;
 use crate::generate::lower::kubernetes::workloads::{PodBlockChange, pod_block_changes};
@@ -18,6 +18,7 @@ use crate::generate::lower::object::Document;
 use crate::generate::lower::{Artifacts, Content};
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::Patch;
+use crate::plan::objects::patch::names;
 use crate::support::base::names::{list_of, nearest};
 use crate::support::base::{Diagnostic, Severity, Span};
 
@@ -58,7 +59,7 @@ pub fn apply(c: &Compilation, artifacts: &mut Artifacts) -> Applied {
     }
 
     let isolated = &isolated_namespaces(c, artifacts);
-    let patches = c.design.patches.iter().zip(&c.addons.patches);
+    let patches = c.design.patches.iter().zip(&c.addons.patches.bodies);
     for (position, ((patch, body), selected)) in patches.zip(selected(c, artifacts)).enumerate() {
         let mut pending = Pending { patch, body, selected, isolated };
 

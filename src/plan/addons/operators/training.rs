@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{Existing, Operator, for_jobs, replicas};
 use crate::plan::addons::Context;
-use crate::plan::nodes::final_pod::containers::{PYTORCH_INIT, guarantees_pytorch_init};
+use crate::plan::nodes::containers::{PYTORCH_INIT, guarantees_pytorch_init};
 use crate::plan::nodes::resources::format_bytes;
 use crate::support::versions;
 

@@ -16,7 +16,7 @@ pub(crate) mod surge;
 pub(crate) mod volumes;
 
 use crate::plan::nodes::NodeShape;
-use crate::plan::nodes::final_pod::{FinalPod, Written};
+use crate::plan::nodes::grants::{Grants, Written};
 use crate::support::base::compact::{IntoMap as _, IntoSet as _, Order as _};
 use crate::support::base::{Id, Table};
 use std::collections::{BTreeMap, BTreeSet};
@@ -345,7 +345,7 @@ fn candidates_of_manifest(
 
         if workload.is_completed() {
             let written = Written { manifests: all, manifest, object, pods };
-            let added = FinalPod::written(design, nodes, written, shape).added;
+            let added = Grants::written(design, nodes, written, shape).added;
             add_requests(nodes, shape, added);
         }
     }

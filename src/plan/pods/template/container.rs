@@ -1,7 +1,7 @@
 //! Builds a workload's container, including its environment, resources and probes.
 
 use crate::k8s::manifests::pods::Amounts;
-use crate::plan::nodes::final_pod::containers::{self, Part};
+use crate::plan::nodes::containers::{self, Part};
 use std::collections::BTreeMap;
 
 use crate::k8s::manifests::tree::Tree as _;
@@ -33,7 +33,7 @@ pub fn hide_gpus() -> EnvVar {
 
 impl Template<'_> {
     pub(super) fn requests_gpu(&self) -> bool {
-        self.described.gpus.count > 0 || self.workload.may_request_renamed_gpus(self.pool)
+        self.grants.gpus.count > 0 || self.workload.may_request_renamed_gpus(self.pool)
     }
 
     /// Builds the workload's main container with the given name.
@@ -65,7 +65,7 @@ impl Template<'_> {
     }
 
     fn security(&self) -> SecurityContext {
-        let (design, privileges) = (self.cluster.design, &self.described.privileges);
+        let (design, privileges) = (self.cluster.design, &self.grants.privileges);
 
         // OpenShift's `anyuid` admits no profile, and `restricted-v2` adds the default one.
         let omits_profile = design.allows_stated_privileges()

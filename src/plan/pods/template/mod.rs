@@ -21,7 +21,7 @@ use super::rails::ports_of;
 use super::{Cluster, storage};
 use crate::language::design::{Addition, Pool, PoolId, Rdma, Workload};
 use crate::plan::nodes::PodShape;
-use crate::plan::nodes::final_pod::{FinalPod, Rails};
+use crate::plan::nodes::grants::{Grants, Rails};
 use crate::plan::nodes::placement::packing::Packed;
 use crate::plan::nodes::rack_nvlink::RackNvlink;
 use crate::plan::nodes::resources::RailPort;
@@ -48,7 +48,7 @@ pub struct Template<'a> {
     pub pool: &'a Pool,
     pub shape: &'a PodShape,
     pub room: Room,
-    pub(super) described: FinalPod,
+    pub(super) grants: Grants,
     devices: OnceCell<Devices>,
 }
 
@@ -62,21 +62,10 @@ impl<'a> Template<'a> {
         shape: &'a PodShape,
     ) -> Self {
         let pool = &cluster.design.pools[pool_id];
-        let described = FinalPod::generated(cluster.design, pool_id, workload, shape);
+        let grants = Grants::generated(cluster.design, pool_id, workload, shape);
         let (in_bundle, devices) = (workload, OnceCell::new());
         let room = Room::default();
-        Self {
-            cluster,
-            workload,
-            in_bundle,
-            declared,
-            pool_id,
-            pool,
-            shape,
-            room,
-            described,
-            devices,
-        }
+        Self { cluster, workload, in_bundle, declared, pool_id, pool, shape, room, grants, devices }
     }
 
     pub(super) fn adds(&self, addition: Addition) -> bool {
@@ -85,16 +74,16 @@ impl<'a> Template<'a> {
 
     /// Whether the bundle creates a ServiceAccount for the pods.
     pub fn has_own_account(&self) -> bool {
-        self.workload.service_account.is_none() && self.described.account.name().is_some()
+        self.workload.service_account.is_none() && self.grants.account.name().is_some()
     }
 
     /// Whether the pod gets RDMA ports.
     pub(super) fn uses_rdma(&self) -> bool {
-        self.described.rails == Rails::Added
+        self.grants.rails == Rails::Added
     }
 
     pub(super) fn rack_nvlink(&self) -> RackNvlink {
-        let gpus = self.described.gpus.count as i64;
+        let gpus = self.grants.gpus.count as i64;
         RackNvlink::of(self.cluster.design, self.pool, self.workload.nodes, gpus)
     }
 

@@ -24,7 +24,7 @@ impl Template<'_> {
     pub fn pod(&self, class: &str, container: Container) -> PodSpec {
         let design = self.cluster.design;
         let scheduler = queues::scheduler(design, self.workload);
-        let account = self.described.account.name();
+        let account = self.grants.account.name();
         let pull_secrets = self
             .workload
             .pull_secrets
@@ -41,9 +41,9 @@ impl Template<'_> {
             image_pull_secrets: non_empty(pull_secrets.collect()),
             termination_grace_period_seconds: self.grace_seconds(),
             dns_policy: self.workload.uses_host_network().then(|| "ClusterFirstWithHostNet".into()),
-            host_ipc: self.described.privileges.devices.shares_ipc.then_some(true),
+            host_ipc: self.grants.privileges.devices.shares_ipc.then_some(true),
             affinity: self.affinity(),
-            security_context: self.described.privileges.group.map(fs_group_context),
+            security_context: self.grants.privileges.group.map(fs_group_context),
             init_containers: non_empty(self.cache_init_containers(&container)),
             containers: vec![container],
             volumes: non_empty(self.volumes()),

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use super::{Admission, Demand, is_strict};
 use crate::language::design::{Design, HostId, NumaPolicy, NumaScope, Pool};
-use crate::plan::nodes::final_pod::containers::{Containers, Stage};
+use crate::plan::nodes::containers::{Containers, Stage};
 use crate::plan::topology::DeviceGraph;
 
 /// A set of NUMA nodes, with one bit for each.

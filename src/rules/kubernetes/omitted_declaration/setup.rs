@@ -9,7 +9,7 @@ use crate::language::design::StorageWord;
 use crate::language::design::{
     Capability, Cni, Component, Existing, GpuVendor, Pool, Storage, Volume, Workload,
 };
-use crate::plan::nodes::final_pod::most_gpus;
+use crate::plan::nodes::grants::most_gpus;
 use crate::plan::topology::rails::pod_router;
 use crate::rules::Context;
 use crate::support::base::names::matches;

@@ -2,7 +2,7 @@
 
 use super::{RULE, fullest_host, sample_hosts};
 use crate::language::design::{HostId, NumaPolicy, NumaScope, Suggest as _};
-use crate::plan::nodes::final_pod::containers::{Author, Containers};
+use crate::plan::nodes::containers::{Author, Containers};
 use crate::plan::simulate::topology_manager::kubelet::{Cause, Rejection, first_rejection};
 use crate::rules::Context;
 use crate::rules::pods::Pod;

@@ -7,9 +7,9 @@ use serde_json::Value;
 
 use super::no_match;
 use crate::generate::Compilation;
-use crate::generate::lower::artifacts::patch::apply_operations;
 use crate::generate::lower::{Artifacts, Content};
 use crate::language::design::Patch;
+use crate::plan::objects::patch::apply_operations;
 use crate::support::base::names::matches;
 use crate::support::base::{Diagnostic, Severity, Span};
 

@@ -63,7 +63,7 @@ fn torchrun(template: &Template) -> Vec<EnvVar> {
 
 /// One process per GPU, and at least one.
 fn processes_per_node(template: &Template) -> i64 {
-    template.described.gpus.count.max(1) as i64
+    template.grants.gpus.count.max(1) as i64
 }
 
 /// The Kubeflow run policy. When the job ends, pods that still run must release their GPUs.

@@ -29,7 +29,7 @@ impl Sizer<'_> {
             // Stated spines can be those of leaves that are not full.  The largest layout wins.
             let fewest = if self.fabric.topology.spines().is_some() { min_up } else { up };
             let layouts = (fewest..=up)
-                .filter_map(|up| Some((up, self.final_pods(leaves, up, down, core_radix)?)));
+                .filter_map(|up| Some((up, self.grants(leaves, up, down, core_radix)?)));
             if let Some(best) = layouts.max_by_key(|(up, pods)| up * leaves_of(pods)) {
                 return Ok(best);
             }
@@ -38,7 +38,7 @@ impl Sizer<'_> {
     }
 
     /// The pods of the largest fabric that has the stated spines and cores.
-    fn final_pods(&self, leaves: i64, up: i64, down: i64, core_radix: i64) -> Option<Vec<Pod>> {
+    fn grants(&self, leaves: i64, up: i64, down: i64, core_radix: i64) -> Option<Vec<Pod>> {
         let (topology, planes) = (&self.fabric.topology, self.fabric.planes.max(1));
         if topology.leaves().is_some() {
             return None;

@@ -15,7 +15,7 @@ use crate::k8s::manifests::pods::requests_of;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Manifest, Object, Pods};
 use crate::language::design::{PoolId, Workload};
-use crate::plan::nodes::final_pod::{Account, FinalPod, GpuKind, Rails, Written};
+use crate::plan::nodes::grants::{Account, GpuKind, Grants, Rails, Written};
 use crate::plan::nodes::privileges::IPC_LOCK;
 use crate::plan::nodes::{PodShape, pods, resources};
 use crate::plan::pods::Template;
@@ -169,7 +169,7 @@ impl Completion<'_> {
         let (design, nodes) = (input.design(), &input.compilation.nodes);
         let Some(target) = Target::of(written.pods) else { return };
         let has_design = !written.manifest.has_no_design();
-        let pod = has_design.then(|| FinalPod::completed(design, nodes, written, shape));
+        let pod = has_design.then(|| Grants::completed(design, nodes, written, shape));
         let Some((pool, pod)) = pod.and_then(|pod| Some((pod.pool?, pod))) else {
             // Only a pool tells whether the pods share GPUs, or what else they need.
             let is_running = self.object.root.has("metadata.uid");
@@ -207,7 +207,7 @@ impl Completion<'_> {
         input: &Input,
         written: Written,
         target: &Target,
-        pod: &FinalPod,
+        pod: &Grants,
         id: PoolId,
     ) {
         let (c, pool) = (input.compilation, &input.design().pools[id]);
@@ -276,7 +276,7 @@ impl Completion<'_> {
         self.documents.extend(devices.documents);
     }
 
-    fn add_privileges(&mut self, input: &Input, target: &Target, pod: &FinalPod) {
+    fn add_privileges(&mut self, input: &Input, target: &Target, pod: &Grants) {
         let added = "securityContext.capabilities.add.*";
         let is_wanted = match pod.rails {
             Rails::Added => !target.container.has_value(added, IPC_LOCK),

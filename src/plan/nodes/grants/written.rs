@@ -1,6 +1,6 @@
-//! Describes the pods of manifests, with what `complete = true` adds to them.
+//! The grants of the pods of manifests, with what `complete = true` adds to them.
 
-use super::{Account, FinalPod, PodGpus, Rails};
+use super::{Account, Grants, PodGpus, Rails};
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Manifest, Object, Pods};
 use crate::language::design::{Capability, Design, Pool, Rdma, Workload};
@@ -18,7 +18,7 @@ pub(crate) struct Written<'a> {
     pub pods: &'a Pods,
 }
 
-impl FinalPod {
+impl Grants {
     pub fn written(design: &Design, nodes: &Nodes, written: Written, shape: &PodShape) -> Self {
         let completes = design.workloads[written.manifest.workload].is_completed();
         written.describe(design, nodes, shape, completes)
@@ -31,13 +31,7 @@ impl FinalPod {
 }
 
 impl Written<'_> {
-    fn describe(
-        self,
-        design: &Design,
-        nodes: &Nodes,
-        shape: &PodShape,
-        completes: bool,
-    ) -> FinalPod {
+    fn describe(self, design: &Design, nodes: &Nodes, shape: &PodShape, completes: bool) -> Grants {
         let workload = &design.workloads[self.manifest.workload];
         let id = shape.candidates.first().and_then(|host| nodes.pool_of_host[*host]);
         let pool = id.map(|id| &design.pools[id]);
@@ -71,7 +65,7 @@ impl Written<'_> {
             _ => Resources::new(),
         };
         let privileges = Privileges { devices, ..Privileges::default() };
-        FinalPod {
+        Grants {
             namespace: self.object.home.clone(),
             account,
             pool: id,

@@ -1,8 +1,6 @@
-//! One description of a pod as the cluster gets it, for every form, role and manifest.
-//!
-//! Its [`PodShape`] has the resources and the hosts, which placement and quotas count.
+//! What the bundle grants to a pod: an account, devices and privileges. They are decided before a
+//! generated pod is built, or a manifest is completed.
 
-pub(crate) mod containers;
 mod written;
 
 use std::collections::BTreeMap;
@@ -15,7 +13,7 @@ use crate::language::design::devices::{Division, Gpus};
 use crate::language::design::{Addition, Capability, Design, Pool, PoolId, Workload, WorkloadWord};
 pub(crate) use written::Written;
 
-pub(crate) struct FinalPod {
+pub(crate) struct Grants {
     pub namespace: String,
     pub account: Account,
     /// The pool of the first node that can run the pod.
@@ -128,7 +126,7 @@ impl GpuKind {
     }
 }
 
-impl FinalPod {
+impl Grants {
     /// The pod of a workload, of one of its roles, or of one of its jobs.
     pub fn generated(design: &Design, id: PoolId, part: &Workload, shape: &PodShape) -> Self {
         let pool = &design.pools[id];
@@ -163,7 +161,7 @@ impl Nodes {
         &self,
         design: &'a Design,
         manifests: &[Manifest],
-    ) -> Vec<(&'a Workload, FinalPod)> {
+    ) -> Vec<(&'a Workload, Grants)> {
         let mut all = Vec::new();
         for (id, workload) in design.workloads.with_ids() {
             let Some(pool) = design.pool_of(workload) else { continue };
@@ -171,7 +169,7 @@ impl Nodes {
                 continue;
             }
             for (part, shape) in workload.parts().iter().zip(&self.pods[id]) {
-                all.push((workload, FinalPod::generated(design, pool, part, shape)));
+                all.push((workload, Grants::generated(design, pool, part, shape)));
             }
         }
 
@@ -179,7 +177,7 @@ impl Nodes {
         for manifest in manifests.iter().filter(|manifest| manifest.survey.is_none()) {
             for ((object, pods), shape) in manifest.started().zip(&self.pods[manifest.workload]) {
                 let written = Written { manifests, manifest, object, pods };
-                let pod = FinalPod::written(design, self, written, shape);
+                let pod = Grants::written(design, self, written, shape);
                 all.push((&design.workloads[manifest.workload], pod));
             }
         }
@@ -201,7 +199,7 @@ impl Nodes {
                 }
             }
         }
-        for (_, pod) in self.final_pods(design, manifests) {
+        for (_, pod) in self.grants(design, manifests) {
             all.entry(pod.namespace).or_default().add(pod.privileges.devices);
         }
 
