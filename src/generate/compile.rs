@@ -535,6 +535,8 @@ fn derive_nodes(
     let is_complete = !lang.has_errors();
     let mut addons =
         if is_complete { Addons::with_patches(design, lang) } else { Addons::default() };
+    let cluster = Cluster { design, topology, nodes: &nodes, manifests };
+    nodes.generated = Arc::new(cluster.final_pods(&addons.patches));
     nodes.add_pods(design, manifests);
 
     let context = addons::Context { design, topology, nodes: &nodes, manifests };

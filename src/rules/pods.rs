@@ -8,12 +8,15 @@ use super::Context;
 use super::manifest_query::{ManifestPods, gpus, origin};
 use crate::k8s::manifests::Pods;
 use crate::k8s::manifests::yaml::Node;
+use crate::language::design::WorkloadId;
 use crate::language::design::{Origin, Pool, PoolId, QueueId, Role, Workload, WorkloadWord};
+use crate::plan::nodes::PodShape;
 use crate::plan::nodes::admission::queue_of;
-use crate::plan::nodes::containers::{Author, Container, Containers, Part};
+use crate::plan::nodes::containers::{Author, Container, Containers};
 use crate::plan::nodes::grants::Written;
+use crate::plan::nodes::pods::Part;
 use crate::plan::nodes::resources::is_gpu;
-use crate::plan::nodes::{PodShape, Resources};
+use crate::plan::pods::Cluster;
 use crate::support::base::{Quantity, Span};
 
 /// Equal pods: those of a workload, of one of its roles, or of one template of a manifest.
@@ -34,6 +37,7 @@ pub(super) struct Pod<'a> {
     of_manifest: OnceCell<Origin>,
 }
 
+/// Where the user has written the pods, for messages and edits. Their facts are in the templates.
 #[expect(clippy::large_enum_variant, reason = "a box would cost every pod an allocation")]
 pub(super) enum Source<'a> {
     /// The workload, or the part of it that runs one role.
@@ -73,12 +77,21 @@ impl<'a> Context<'a> {
             let has_roles = !workload.roles().is_empty();
             let parts = if has_roles { workload.parts() } else { vec![Cow::Borrowed(workload)] };
             for (part, shape) in parts.into_iter().zip(&self.nodes.pods[id]) {
+                // A patch can move the pods to another pool.
+                let moved = shape.other_hosts().and(shape.candidates.first());
+                let pool = moved.and_then(|host| self.nodes.pool_of_host[*host]).unwrap_or(pool);
                 let pod =
                     self.pod(workload, shape, Some(pool), part.nodes, Source::Generated(part));
                 all.push(Pod { siblings: &self.nodes.pods[id], ..pod });
             }
         }
         all
+    }
+
+    /// Whether no container of a workload requests GPUs or MIG instances. False for a manifest.
+    pub(super) fn requests_no_gpu(&self, id: WorkloadId) -> bool {
+        self.design.workloads[id].uses_no_gpu()
+            && self.nodes.pods[id].iter().all(|shape| gpus(shape) == 0)
     }
 
     fn pod(
@@ -91,13 +104,7 @@ impl<'a> Context<'a> {
     ) -> Pod<'a> {
         let pool = pool_id.map(|id| &self.design.pools[id]).or(self.design.blank_pool.as_ref());
         let pool = pool.expect("the callers check that there is a pool");
-        let gpus = match &source {
-            Source::Generated(part) if part.has_pod_block() => {
-                let part = Part { declared: workload, part };
-                Containers::declared(self.design, pool, part, shape).gpus()
-            }
-            _ => gpus(shape),
-        } as i64;
+        let gpus = gpus(shape) as i64;
         Pod {
             workload,
             shape,
@@ -170,7 +177,12 @@ impl<'a> Pod<'a> {
     }
 
     pub fn span(&self, field: &str) -> Span {
-        self.at().field(&self.path(field))
+        let edited = match field {
+            "gpus" => self.shape.edited_request(is_gpu),
+            "cpu" | "memory" => self.shape.edited_request(|name| name == field),
+            _ => None,
+        };
+        edited.unwrap_or_else(|| self.at().field(&self.path(field)))
     }
 
     /// The workload or the role, unless a manifest has the pods.
@@ -214,43 +226,34 @@ impl<'a> Pod<'a> {
         Written { manifests: cx.manifests, manifest, object, pods }.gang()
     }
 
+    /// Where the pods ask for the network of their host, if they do.
+    pub fn host_network(&self) -> Option<Span> {
+        let templates = match &self.source {
+            Source::Generated(_) => self.shape.edited_templates(),
+            Source::Written(group) => std::slice::from_ref(group.pods),
+        };
+        let on_host = templates.iter().find(|pods| pods.node.is_on("spec.hostNetwork"))?;
+        Some(on_host.node.span_at("spec.hostNetwork"))
+    }
+
     pub fn uses_host_network(&self) -> bool {
-        match &self.source {
-            Source::Generated(part) => part.uses_host_network(),
-            Source::Written(group) => group.spec().is_on("hostNetwork"),
-        }
+        self.host_network().is_some()
     }
 
-    /// The containers of each pod that differs from the others.
+    /// The containers of each final template, such as those of a leader and of its workers.
     pub fn containers(&self, cx: &Context) -> Vec<Containers> {
-        match &self.source {
-            Source::Generated(part) => {
-                let part = Part { declared: self.workload, part };
-                Containers::generated(cx.design, self.pool, part, self.shape)
-            }
+        let Context { design, topology, nodes, manifests, .. } = *cx;
+        let part = match &self.source {
+            Source::Generated(part) => Part { declared: self.workload, part },
             Source::Written(group) => {
-                vec![Containers::written(cx.design, group.object, group.pods)]
+                return vec![Containers::written(design, group.object, group.pods)];
             }
-        }
-    }
+        };
 
-    /// What one pod takes from its node, with the containers of `pod` blocks.
-    pub fn needs(&self, cx: &Context) -> Resources {
-        let mut needs = self.shape.needs();
-        if self.part().is_some_and(Workload::has_pod_block) {
-            let mut final_needs =
-                Vec::from_iter(self.containers(cx).iter().flat_map(Containers::aligned_together));
-            // AIC1603 judges a resource that no node has. It must not silence the other rules.
-            let shapes = &cx.nodes.shapes;
-            final_needs
-                .retain(|(name, _)| shapes.iter().any(|it| it.allocatable.contains_key(name)));
-
-            for (name, amount) in final_needs {
-                let known = needs.entry(name).or_default();
-                *known = amount.max(*known);
-            }
-        }
-        needs
+        let cluster = Cluster { design, topology, nodes, manifests };
+        let Some(object) = cluster.controller(part, self.shape) else { return Vec::new() };
+        let read = |pods| Containers::generated(design, self.pool, self.shape, object, pods);
+        object.pods.iter().map(read).collect()
     }
 
     /// Names a container, or only the workload if that is the one which does its work.
@@ -278,9 +281,6 @@ impl<'a> Pod<'a> {
     pub fn memory_limit(&self, cx: &Context) -> Option<Quantity> {
         let thousandths = match &self.source {
             Source::Written(group) => memory_limit(group.pods)?,
-            Source::Generated(part) if part.pod_blocks().is_empty() => {
-                return Some(part.memory_limit());
-            }
             Source::Generated(_) => self.containers(cx).first()?.main()?.limit("memory")?,
         };
         Some(Quantity::bytes(thousandths / 1000))

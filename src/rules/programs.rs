@@ -9,16 +9,18 @@ use crate::k8s::manifests::kinds;
 use crate::k8s::manifests::pods::requests_of;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::GENERATED;
 use crate::language::design::{Engine, Pool, Role, Workload};
 use crate::plan::nodes::PodShape;
-use crate::plan::nodes::containers::Container;
-pub use crate::plan::nodes::containers::Variable;
 use crate::plan::nodes::grants::{GpuKind, PodGpus};
 pub use crate::plan::nodes::resources::is_gpu;
 use crate::plan::nodes::resources::ports;
 use crate::support::base::{Diagnostic, Report, Span};
 
 use super::Context;
+
+/// The name, value and source location of an environment variable.
+pub type Variable<'a> = (&'a str, &'a str, Span);
 
 /// A program and where it runs.
 pub struct Program<'a> {
@@ -284,11 +286,11 @@ impl<'a> Context<'a> {
 
     fn generated_program(&self, pod: &Pod<'a>) -> Program<'a> {
         let Pod { workload, pool, shape, .. } = *pod;
-        let gpus = PodGpus::of(self.design, Some(pool), shape);
+        let gpus = PodGpus::of(self.design, Some(pool), shape.asked());
         let mut program = Program {
             name: ["workload `", &workload.name, "`"].concat(),
             pool,
-            env: Container::variables(workload, pod.role()),
+            env: stated_variables(workload, shape),
             image: (workload.image.as_str(), workload.at.field("image")),
             rdma: workload.rdma,
             gpus: gpus.count,
@@ -397,6 +399,23 @@ impl<'a> Context<'a> {
         }
         out
     }
+}
+
+/// The literal variables that the user has written, as the main container finally has them.
+fn stated_variables<'a>(workload: &'a Workload, shape: &'a PodShape) -> Vec<Variable<'a>> {
+    // The entries of a map have no spans of their own.
+    let at = workload.at.field("env");
+    let mut all = Vec::from_iter(workload.env.iter().map(|(name, value)| (&**name, &**value, at)));
+
+    let containers = shape.edited_templates().iter().flat_map(|pods| pods.containers().0);
+    let mut generated = containers.filter(|container| container.span_at("name") == GENERATED);
+    let entries = generated.next().map_or(&[][..], |main| main.list(&["env"]));
+    for entry in entries.iter().filter(|entry| entry.span != GENERATED) {
+        let name = entry.str("name");
+        all.retain(|(other, ..)| *other != name);
+        all.extend(entry.get("value").and_then(|value| Some((name, value.text()?, value.span))));
+    }
+    all
 }
 
 fn role_command(workload: &Workload, role: &Role) -> Span {

@@ -28,8 +28,8 @@ pub(super) enum Coverage {
 pub(crate) enum OnManifests {
     /// The rule reads all pods or volumes, so its labels can be in a manifest.
     AsPods,
-    /// The rule has seen the containers of `pod` blocks, so only a patch can change its result.
-    AfterBlocks,
+    /// The rule reads the final pods of workloads, so it skips their generated objects.
+    FinalPods,
     /// The rule compares the user's objects with the bundle, so it skips generated objects.
     OnlyWritten,
     /// The rule reports an object that takes what the bundle uses, so it skips the bundle's files.

@@ -123,10 +123,7 @@ fn compile_with_added(target: &Target, arguments: &Arguments) -> Result<Compilat
     let lines = arguments.add.join("\n");
     let sources = Overlay { disk: &target.disk, entry: &target.entry, lines, file: None };
     let common = &arguments.common;
-    let mut c =
-        super::options::compile_with(&sources, target, common, options(target, common)?, false)?;
-    c.nodes.apply_patches(&c.design, &c.manifests);
-    Ok(c)
+    super::options::compile_with(&sources, target, common, options(target, common)?, false)
 }
 
 /// Prints the report that the options select. Returns whether the cluster passes.

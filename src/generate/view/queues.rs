@@ -43,7 +43,7 @@ pub(crate) fn profile_of_pod<'a>(
 pub(crate) struct Devices<'a>(BTreeMap<Option<&'a str>, i128>);
 
 impl<'a> Devices<'a> {
-    pub fn add_pods(&mut self, c: &'a Compilation, shapes: Vec<&PodShape>) {
+    pub fn add_pods(&mut self, c: &'a Compilation, shapes: &[PodShape]) {
         for shape in shapes {
             for (name, amount) in shape.requests.iter().filter(|(name, _)| is_gpu(name)) {
                 *self.0.entry(profile_of_pod(c, shape, name)).or_default() +=
@@ -128,7 +128,7 @@ pub(crate) fn all(c: &Compilation) -> (Vec<Scope<'_>>, Vec<QueueView<'_>>) {
     for (id, workload) in design.workloads.with_ids() {
         if let Some(queue) = workload.queue {
             requested[queue] += super::workloads::gpus(c, id);
-            devices[queue].add_pods(c, super::workloads::shapes(c, id));
+            devices[queue].add_pods(c, &c.nodes.pods[id]);
         }
     }
 

@@ -35,18 +35,26 @@ impl Node {
     /// Converts generated JSON. Each node gets the next offset of `cursor`, because rules tell
     /// nodes apart by their spans.
     pub(crate) fn from_json(json: &Json, cursor: &mut Span) -> Arc<Self> {
-        let span = advance(cursor);
+        Self::convert(json, &mut || advance(cursor))
+    }
+
+    /// Converts generated JSON whose nodes all have one span.
+    pub(crate) fn with_span(json: &Json, span: Span) -> Arc<Self> {
+        Self::convert(json, &mut || span)
+    }
+
+    fn convert(json: &Json, next_span: &mut dyn FnMut() -> Span) -> Arc<Self> {
+        let span = next_span();
         let value = match json {
             Json::String(text) => Value::Scalar(text.clone(), false),
             Json::Array(items) => {
-                Value::List(items.iter().map(|item| Self::from_json(item, cursor)).collect())
+                Value::List(items.iter().map(|item| Self::convert(item, next_span)).collect())
             }
             Json::Object(fields) => {
                 let mut entries = Vec::with_capacity(fields.len());
                 for (key, value) in fields {
-                    let key =
-                        Self { span: advance(cursor), value: Value::Scalar(key.clone(), false) };
-                    entries.push((Arc::new(key), Self::from_json(value, cursor)));
+                    let key = Self { span: next_span(), value: Value::Scalar(key.clone(), false) };
+                    entries.push((Arc::new(key), Self::convert(value, next_span)));
                 }
                 Value::Map(entries, false)
             }

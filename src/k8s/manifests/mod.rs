@@ -8,7 +8,7 @@ pub(crate) mod directory;
 mod documents;
 pub(crate) mod fencing;
 pub(crate) mod files;
-mod generated;
+pub(crate) mod generated;
 pub(crate) mod identity;
 mod json;
 pub(crate) mod kinds;

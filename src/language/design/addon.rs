@@ -133,3 +133,10 @@ impl Design {
         self.patches.iter().any(|patch| patch.is_deletion() && selects(patch))
     }
 }
+
+impl Patch {
+    /// Where the declaration states what it changes.
+    pub(crate) fn body_span(&self) -> Option<crate::support::base::Span> {
+        ["merge", "json", "file"].into_iter().find_map(|field| self.at.set(field))
+    }
+}

@@ -33,10 +33,7 @@ impl PodBlock<'_> {
 impl Workload {
     /// The blocks for the pods of one part, in the order in which they are merged.
     pub(crate) fn pod_blocks(&self) -> Vec<PodBlock<'_>> {
-        self.pod_blocks_for(self.as_role.as_deref())
-    }
-
-    pub(crate) fn pod_blocks_for<'a>(&'a self, role: Option<&'a Role>) -> Vec<PodBlock<'a>> {
+        let role = self.as_role.as_deref();
         let of_workload = self.pod.as_ref().map(|value| PodBlock {
             value,
             key: PodBlock::FIELD.into(),

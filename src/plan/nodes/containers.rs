@@ -1,18 +1,16 @@
-//! The containers of a pod in the order in which the kubelet admits them, with those that a `pod`
-//! block or an operator adds.
-
-use serde_json::Value;
+//! The containers of a pod in the order in which the kubelet admits them, with those that an
+//! operator adds.
 
 use crate::k8s::manifests::pods::{Amounts, quantity};
 use crate::k8s::manifests::tree::Tree as _;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Object, Pods};
+use crate::language::design::GENERATED;
 use crate::language::design::{
-    Addition, Component, Controller, Design, Existing, Manager, NumaPolicy, NumaScope, PodBlock,
-    Pool, Role, Workload,
+    Component, Controller, Design, Existing, Manager, NumaPolicy, NumaScope, Pool,
 };
-use crate::plan::nodes::resources::is_gpu;
-use crate::plan::nodes::{PodShape, Resources, SIDECAR_MEMORY, SIDECAR_MILLICORES};
+use crate::plan::nodes::resources::by_claim;
+use crate::plan::nodes::{PodShape, Resources};
 use crate::support::base::Span;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -29,12 +27,10 @@ pub(crate) enum Author {
     Fields,
     Bundle,
     Operator,
+    /// A `pod` block or a patch.
     Block,
     Manifest,
 }
-
-/// The name, value and source location of an environment variable.
-pub type Variable<'a> = (&'a str, &'a str, Span);
 
 /// Its amounts are in thousandths.
 #[derive(Clone)]
@@ -42,7 +38,7 @@ pub(crate) struct Container {
     pub name: String,
     pub stage: Stage,
     pub author: Author,
-    /// Where a block or a manifest defines the container, or changes its resources.
+    /// Where a block, a patch or a manifest defines the container, or changes its resources.
     pub at: Option<Span>,
     pub requests: Amounts,
     pub limits: Amounts,
@@ -52,53 +48,6 @@ impl Container {
     fn new(name: &str, stage: Stage, author: Author) -> Self {
         let (requests, limits) = (Amounts::new(), Amounts::new());
         Self { name: name.into(), stage, author, at: None, requests, limits }
-    }
-
-    /// The container of a workload's own fields, before any `pod` block.
-    pub fn main(design: &Design, pool: &Pool, part: Part, shape: &PodShape) -> Self {
-        let routing = if part.has_router() { SIDECAR_MILLICORES } else { 0 };
-        let part = part.part;
-
-        let mut main = Self::new(&part.name, Stage::Main, Author::Fields);
-        for (name, amount) in shape.requests.iter().chain(&shape.of_charts) {
-            main.requests.insert(name.clone(), amount * 1000);
-        }
-        let millicores = main.request("cpu") + shape.thousandths - routing;
-        main.requests.insert("cpu".into(), millicores);
-
-        main.limits = main.requests.clone();
-        main.limits.insert("memory".into(), part.memory_limit().whole() * 1000);
-        if !design.adds(Addition::DiskLimits) && part.at.set("ephemeral").is_none() {
-            main.limits.remove("ephemeral-storage");
-        }
-
-        // A claim can raise the request. Without pinned CPUs, a limit would only cause throttling.
-        if let Some(limit) = part.limits.as_ref().and_then(|limits| limits.cpu) {
-            main.limits.insert("cpu".into(), millicores.max(limit.into()));
-        } else if pool.cpu_manager != Manager::Static || part.can_burst() {
-            main.limits.remove("cpu");
-        }
-        main
-    }
-
-    /// The literal variables of a workload's own container, as the `pod` blocks leave them.
-    pub fn variables<'a>(workload: &'a Workload, role: Option<&'a Role>) -> Vec<Variable<'a>> {
-        // The entries of a map have no spans of their own.
-        let at = workload.at.field("env");
-        let mut all =
-            Vec::from_iter(workload.env.iter().map(|(name, value)| (&**name, &**value, at)));
-
-        for block in workload.pod_blocks_for(role) {
-            let container: &'a Value = &block.value[PodBlock::MAIN_CONTAINER];
-            for (index, entry) in container["env"].items().enumerate() {
-                let name = entry.string_of("name");
-                let at = block.span(&format!("/{}/env/{index}/value", PodBlock::MAIN_CONTAINER));
-
-                all.retain(|(other, ..)| *other != name);
-                all.extend(entry["value"].as_str().map(|value| (name, value, at)));
-            }
-        }
-        all
     }
 
     fn limited(mut self, millicores: i128, bytes: i128) -> Self {
@@ -138,24 +87,15 @@ impl Container {
         all
     }
 
-    fn merge(&mut self, stated: &Value, at: Span) {
-        if stated["restartPolicy"] == "Always" && self.stage == Stage::Init {
-            self.stage = Stage::Sidecar;
-        }
-        let Some(resources) = stated.get("resources") else { return };
-
-        self.at = Some(at);
-        for (key, amounts) in [("requests", &mut self.requests), ("limits", &mut self.limits)] {
-            if resources.is_null() || resources.get(key).is_some_and(Value::is_null) {
-                amounts.clear();
-            }
-            for (name, value) in resources[key].fields() {
-                match quantity(&value.scalar()) {
-                    Some(amount) => amounts.insert(name.into(), amount),
-                    None => amounts.remove(name),
-                };
-            }
-        }
+    fn of_generated(node: &Node, stage: Stage) -> Self {
+        let mut container = Self::of_manifest(node, stage);
+        let edited = |field: &str| node.get(field).map(|it| it.span).filter(|at| *at != GENERATED);
+        (container.author, container.at) = match (edited("name"), stage) {
+            (Some(_), _) => (Author::Block, Some(node.span)),
+            (None, Stage::Main) => (Author::Fields, edited("resources")),
+            (None, _) => (Author::Bundle, edited("resources")),
+        };
+        container
     }
 
     fn of_manifest(node: &Node, stage: Stage) -> Self {
@@ -190,50 +130,43 @@ pub(crate) struct Containers {
 }
 
 impl Containers {
-    /// A job's first pod and its workers differ if the operator adds a container to the workers.
-    pub fn generated(design: &Design, pool: &Pool, part: Part, shape: &PodShape) -> Vec<Self> {
-        let first = Self::declared(design, pool, part, shape);
-        match of_operator(design, shape.controller) {
-            Some(container) if shape.gang > 1 => {
-                vec![first.clone(), first.with_last_init(container)]
-            }
-            _ => vec![first],
-        }
-    }
+    /// The containers of a template that `plan::pods` has built for pods of this shape.
+    pub fn generated(
+        design: &Design,
+        pool: &Pool,
+        shape: &PodShape,
+        object: &Object,
+        pods: &Pods,
+    ) -> Self {
+        let mut containers = Self::read(design, object, pods, Container::of_generated);
+        containers.are_partial = false;
 
-    pub fn declared(design: &Design, pool: &Pool, part: Part, shape: &PodShape) -> Self {
-        let (main, has_router) = (Container::main(design, pool, part, shape), part.has_router());
-        let part = part.part;
-
-        let mut init = Vec::new();
-        for [_, cache] in design.filled_caches(part) {
-            init.push(cache_filler(&design.volumes[cache.volume].name, &main));
-        }
-        if has_router {
-            let router = Container::new("routing", Stage::Sidecar, Author::Bundle);
-            init.push(router.limited(SIDECAR_MILLICORES, SIDECAR_MEMORY));
-        }
-
-        let (mut running, mut pod_resources) = (vec![main], None);
-        for block in part.pod_blocks() {
-            let at = block.span(&format!("/{}/resources", PodBlock::MAIN_CONTAINER));
-            running[0].merge(&block.value[PodBlock::MAIN_CONTAINER], at);
-            merge_list(&mut init, &block, "initContainers", Stage::Init);
-            merge_list(&mut running, &block, "containers", Stage::Main);
-            if block.value["resources"].is_object() {
-                pod_resources = Some(block.span("/resources"));
+        // The kubelet aligns claimed devices too, but a template names only their claims.
+        let mut all = containers.all.iter_mut();
+        if let Some(main) = all.find(|container| container.author == Author::Fields) {
+            for (name, count) in &shape.asked().requests {
+                if by_claim(design, pool, name) {
+                    main.limits.insert(name.clone(), count * 1000);
+                }
             }
         }
-
-        init.append(&mut running);
-        Self { all: init, pod_resources, are_partial: false }
+        containers
     }
 
     pub fn written(design: &Design, object: &Object, pods: &Pods) -> Self {
+        Self::read(design, object, pods, Container::of_manifest)
+    }
+
+    fn read(
+        design: &Design,
+        object: &Object,
+        pods: &Pods,
+        container: fn(&Node, Stage) -> Container,
+    ) -> Self {
         let (running, init) = pods.containers();
         let mut all = Vec::new();
-        all.extend(init.iter().map(|node| Container::of_manifest(node, Stage::Init)));
-        all.extend(running.iter().map(|node| Container::of_manifest(node, Stage::Main)));
+        all.extend(init.iter().map(|node| container(node, Stage::Init)));
+        all.extend(running.iter().map(|node| container(node, Stage::Main)));
 
         let pod_resources = pods.node.get_path("spec.resources").map(|node| node.span);
         let containers = Self { all, pod_resources, are_partial: pods.pointer.is_none() };
@@ -275,11 +208,6 @@ impl Containers {
         running.rev().max_by_key(|main| (main.author == Author::Fields, main.request("cpu")))
     }
 
-    /// The most GPUs, MIG instances or shares that the containers hold at any one time.
-    pub fn gpus(&self) -> i128 {
-        self.aligned_together().iter().filter(|(name, _)| is_gpu(name)).map(|(_, n)| n).sum()
-    }
-
     /// What the Topology Manager aligns in the scope `pod`: the most that runs at any one time.
     pub fn aligned_together(&self) -> Resources {
         let (mut running, mut peak) = (Resources::new(), Resources::new());
@@ -294,60 +222,6 @@ impl Containers {
             }
         }
         peak
-    }
-}
-
-/// A workload, and the one of its parts that has the pods.
-#[derive(Clone, Copy)]
-pub(crate) struct Part<'a> {
-    pub declared: &'a Workload,
-    pub part: &'a Workload,
-}
-
-impl Part<'_> {
-    pub fn has_router(self) -> bool {
-        let Self { declared, part } = self;
-        declared.picked_port().is_some()
-            && declared.prefill_and_decode().is_some_and(|[_, decode]| decode == part.name)
-    }
-}
-
-/// Whether no container of a workload requests GPUs or MIG instances. False for a manifest.
-pub(crate) fn requests_no_gpu(workload: &Workload) -> bool {
-    let mut added = Vec::new();
-    if workload.has_pod_block() {
-        for part in workload.parts() {
-            for block in part.pod_blocks() {
-                merge_list(&mut added, &block, "initContainers", Stage::Init);
-                merge_list(&mut added, &block, "containers", Stage::Main);
-            }
-        }
-    }
-
-    let added = Containers { all: added, pod_resources: None, are_partial: false };
-    workload.uses_no_gpu() && added.gpus() == 0
-}
-
-fn cache_filler(volume: &str, main: &Container) -> Container {
-    let mut filler = Container::new(&format!("fill-{volume}"), Stage::Init, Author::Bundle);
-    (filler.requests, filler.limits) = (main.requests.clone(), main.limits.clone());
-    for amounts in [&mut filler.requests, &mut filler.limits] {
-        amounts.retain(|name, _| name == "cpu" || name == "memory");
-    }
-    filler
-}
-
-fn merge_list(containers: &mut Vec<Container>, block: &PodBlock, list: &str, stage: Stage) {
-    for (index, stated) in block.value[list].items().enumerate() {
-        let (name, at) = (stated.string_of("name"), block.span(&format!("/{list}/{index}")));
-        let is_same = |known: &Container| known.name == name && known.author != Author::Fields;
-
-        let position = containers.iter().position(is_same).unwrap_or_else(|| {
-            containers
-                .push(Container { at: Some(at), ..Container::new(name, stage, Author::Block) });
-            containers.len() - 1
-        });
-        containers[position].merge(stated, at);
     }
 }
 

@@ -130,7 +130,7 @@ impl Grants {
     /// The pod of a workload, of one of its roles, or of one of its jobs.
     pub fn generated(design: &Design, id: PoolId, part: &Workload, shape: &PodShape) -> Self {
         let pool = &design.pools[id];
-        let gpus = PodGpus::of(design, Some(pool), shape);
+        let gpus = PodGpus::of(design, Some(pool), shape.asked());
         let rails = match (part.rdma, pool.offers_rdma()) {
             (true, true) => Rails::Added,
             (true, false) => Rails::Prepared,
@@ -156,8 +156,8 @@ impl Grants {
 }
 
 impl Nodes {
-    /// Every pod that the bundle declares, with its workload.
-    pub(crate) fn final_pods<'a>(
+    /// The grants of every pod that the bundle declares, with its workload.
+    pub(crate) fn grants<'a>(
         &self,
         design: &'a Design,
         manifests: &[Manifest],

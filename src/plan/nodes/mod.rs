@@ -11,7 +11,6 @@ pub(crate) mod dra;
 pub(crate) mod filter;
 pub(crate) mod grants;
 pub mod levels;
-pub(crate) mod patched;
 pub mod placement;
 pub(crate) mod pods;
 pub(crate) mod privileges;
@@ -102,9 +101,8 @@ pub struct Nodes {
     pub(crate) unbound_claims: Vec<placement::claims::Unbound>,
     /// Whether the pods that do not fit might do so without their local volumes.
     pub(crate) lacks_only_volumes: bool,
-    /// The changes of patches that `pods` does not have yet, and those that it has.
-    pub(crate) patches: Vec<patched::PatchedShape>,
-    pub(crate) applied_patches: Vec<patched::PatchedShape>,
+    /// The final pods of each workload that is no manifest, before any placement.
+    pub(crate) generated: Arc<Table<Workload, Vec<PodShape>>>,
     /// The first placement chooses this, and a failure does not change it.
     pub(crate) packing: Option<placement::packing::Packing>,
     /// Calculated on first use, after the last placement.
@@ -189,19 +187,13 @@ impl Nodes {
         }
     }
 
-    /// Derives the nodes from the design and its topology, and places the pods.
-    pub fn derive(design: &Design, topology: &Topology, manifests: &[Manifest]) -> Self {
-        Self::without(design, topology, manifests, &[])
-    }
-
-    /// Like [`Self::derive`], but treats the `removed` hosts as unavailable.
-    pub fn without(
-        design: &Design,
-        topology: &Topology,
-        manifests: &[Manifest],
-        removed: &[HostId],
-    ) -> Self {
-        Self::hosts(design, topology).after_losing(design, manifests, removed)
+    /// Places the pods again, for a design with another manifest.
+    pub(crate) fn placed_again(&self, design: &Design, manifests: &[Manifest]) -> Self {
+        Self {
+            addon_claims: self.addon_claims.clone(),
+            unread_values: self.unread_values.clone(),
+            ..self.after_losing(design, manifests, &[])
+        }
     }
 
     /// The hosts that can run CoreDNS, if the bundle installs Kubernetes. Its pods tolerate only
@@ -258,19 +250,13 @@ impl Nodes {
         }
     }
 
-    /// Places another design's workloads on these nodes. Both designs must have the same hardware
-    /// plan.
-    pub fn with_work(&self, design: &Design, manifests: &[Manifest]) -> Self {
-        self.without_pods().with_pods(design, manifests)
-    }
-
     /// Copies the nodes without their pods.
     pub fn without_pods(&self) -> Self {
         Self {
             pool_of_host: self.pool_of_host.clone(),
             shape_of_host: self.shape_of_host.clone(),
             shared_claims: self.shared_claims.clone(),
-            applied_patches: self.applied_patches.clone(),
+            generated: self.generated.clone(),
             addon_settings: self.addon_settings.clone(),
             shapes: self.shapes.clone(),
             labels: self.labels.clone(),
@@ -289,10 +275,8 @@ impl Nodes {
 
     /// Adds the pods of all workloads, without placing them.
     pub(crate) fn add_pods(&mut self, design: &Design, manifests: &[Manifest]) {
-        self.pods = design.workloads.iter().map(|w| pods::of_workload(design, self, w)).collect();
-        for patch in &self.applied_patches {
-            self.pods[patch.workload][patch.index] = patch.shape.clone();
-        }
+        let generated = |id| self.generated.get(id).cloned().unwrap_or_default();
+        self.pods = design.workloads.ids().into_iter().map(generated).collect();
         for manifest in manifests {
             self.drop_replaced_pods(design, manifest);
         }

@@ -1,7 +1,6 @@
 //! Pod shapes of workloads.
 
-use super::containers::Part;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use super::grants::requested_gpus;
 use super::rack_nvlink::RackNvlink;
@@ -12,10 +11,12 @@ use super::resources::{
 use super::{Nodes, gpu_resource, sandbox};
 use crate::k8s::manifests::pods::Amounts;
 use crate::k8s::manifests::{Manifest, Object, Pods};
+use crate::language::design::GENERATED;
 use crate::language::design::devices::Gpus;
 use crate::language::design::{
     Addition, Controller, Design, HostId, Manager, Pool, Scheduler, Workload, WorkloadKind,
 };
+use crate::support::base::Span;
 use crate::support::base::compact::{IntoMap as _, map_of};
 
 /// The identical pods of a workload or of one of its roles.
@@ -45,9 +46,73 @@ pub struct PodShape {
     pub candidates: Arc<[HostId]>,
     /// The host of each pod when all declared workloads run at the same time.
     pub placed: Vec<HostId>,
+    /// `None` if neither a `pod` block nor a patch applies to the pods of a workload.
+    pub(crate) edited: Option<Arc<Edited>>,
+    /// The final controller of a workload's pods, which `plan::pods` builds at most once.
+    pub(crate) object: Arc<OnceLock<Option<Object>>>,
+}
+
+/// What the `pod` blocks and patches of a workload have started from, and where they lead.
+#[derive(Debug)]
+pub(crate) struct Edited {
+    /// What the workload's own fields ask for.
+    pub asked: PodShape,
+    /// The last block or patch.
+    pub at: Span,
+    /// The hosts that admit the pods, unless these are the hosts of the workload's pool.
+    pub hosts: Option<Arc<[HostId]>>,
 }
 
 impl PodShape {
+    /// The pods as the fields of their workload ask for them.
+    pub(crate) fn asked(&self) -> &Self {
+        self.edited.as_ref().map_or(self, |edited| &edited.asked)
+    }
+
+    /// The hosts that a block or a patch selects instead of the pool's.
+    pub(crate) fn other_hosts(&self) -> Option<&[HostId]> {
+        self.edited.as_ref()?.hosts.as_deref()
+    }
+
+    /// The final templates of pods that a block or a patch applies to.
+    pub(crate) fn edited_templates(&self) -> &[Pods] {
+        match self.object.get() {
+            Some(Some(object)) if self.edited.is_some() => &object.pods,
+            _ => &[],
+        }
+    }
+
+    /// Where a block or a patch changes the request for the matching resources.
+    pub(crate) fn edited_request(&self, is_match: impl Fn(&str) -> bool) -> Option<Span> {
+        let edited = self.edited.as_ref()?;
+        if self.need_of(&is_match) == edited.asked.need_of(&is_match) {
+            return None;
+        }
+
+        let containers = self.edited_templates().iter().flat_map(Pods::all_containers);
+        let lists = containers.flat_map(|container| container.all("resources.*"));
+        let mut amounts = lists.flat_map(|list| list.pairs());
+        let stated =
+            amounts.find(|(name, amount)| is_match(name.as_str()) && amount.span != GENERATED);
+        Some(stated.map_or(edited.at, |(_, amount)| amount.span))
+    }
+
+    /// Where a block or a patch changes anything that placement counts.
+    pub(crate) fn edited_placement(&self) -> Option<Span> {
+        let edited = self.edited.as_ref()?;
+        let mut names = self.requests.keys().chain(edited.asked.requests.keys());
+        let of_request = names.find_map(|resource| self.edited_request(|name| name == resource));
+        let has_others = self.count != edited.asked.count || edited.hosts.is_some();
+        of_request.or(has_others.then_some(edited.at))
+    }
+
+    /// The sum of the matching resources, in thousandths.
+    fn need_of(&self, is_match: impl Fn(&str) -> bool) -> i128 {
+        let all = self.requests.iter().chain(&self.overhead).chain(&self.of_charts);
+        let whole: i128 = all.filter(|(name, _)| is_match(name)).map(|(_, amount)| amount).sum();
+        whole * 1000 + if is_match("cpu") { self.thousandths } else { 0 }
+    }
+
     /// The CPU that a pod needs, including overhead.
     pub(crate) fn millicores(&self) -> i128 {
         amount(&self.needs(), "cpu") * 1000 + self.thousandths
@@ -91,6 +156,8 @@ impl PodShape {
             overhead: Resources::new(),
             candidates: Arc::default(),
             placed: Vec::new(),
+            edited: None,
+            object: Arc::default(),
         }
     }
 
@@ -146,25 +213,43 @@ impl PodShape {
     }
 }
 
-/// Returns one pod shape per part of a workload.
-pub fn of_workload(design: &Design, nodes: &Nodes, workload: &Workload) -> Vec<PodShape> {
-    let Some(pool) = design.pool_of(workload).map(|p| &design.pools[p]) else { return Vec::new() };
-    let overhead = sandbox::shim(design, pool).map(sandbox::Shim::resources).unwrap_or_default();
-    let shape = |part: &Workload| {
+/// A workload, and the one of its parts that has the pods.
+#[derive(Clone, Copy)]
+pub(crate) struct Part<'a> {
+    pub declared: &'a Workload,
+    pub part: &'a Workload,
+}
+
+impl Part<'_> {
+    pub fn has_router(self) -> bool {
+        let Self { declared, part } = self;
+        declared.picked_port().is_some()
+            && declared.prefill_and_decode().is_some_and(|[_, decode]| decode == part.name)
+    }
+
+    /// What the fields ask for. `None` for a manifest, and for a workload without a pool.
+    pub fn asked(self, design: &Design, nodes: &Nodes) -> Option<PodShape> {
+        let Self { declared, part } = self;
+        let pool = &design.pools[design.pool_of(declared)?];
         let (controller, requests) = (Controller::of(design, part)?, requests(design, pool, part));
-        let shape = PodShape::new(controller, &part.name, count_and_gang(part), requests);
-        let mut shape =
-            PodShape { overhead: overhead.clone(), thousandths: part.cpu_fraction.into(), ..shape };
-        if is_seen_by_kueue(design, workload) {
+
+        let mut shape = PodShape::new(controller, &part.name, count_and_gang(part), requests);
+        shape.overhead = overhead(design, pool);
+        shape.thousandths = part.cpu_fraction.into();
+        if is_seen_by_kueue(design, declared) {
             shape.cover_claims(design, pool, nodes);
         }
-        if (Part { declared: workload, part }).has_router() {
+        if self.has_router() {
             shape.thousandths += SIDECAR_MILLICORES;
             *shape.overhead.entry("memory".into()).or_default() += SIDECAR_MEMORY;
         }
         Some(shape)
-    };
-    workload.parts().iter().filter_map(|part| shape(part)).collect()
+    }
+}
+
+/// What the virtual machine of a sandboxed pod takes.
+pub(crate) fn overhead(design: &Design, pool: &Pool) -> Resources {
+    sandbox::shim(design, pool).map(sandbox::Shim::resources).unwrap_or_default()
 }
 
 /// Whether Kueue chooses nodes by the CPUs that a workload's pods leave free.

@@ -3,6 +3,7 @@
 pub(crate) mod blocks;
 pub(crate) mod claims;
 pub(crate) mod controllers;
+mod finish;
 pub(crate) mod queues;
 pub(crate) mod rails;
 pub(crate) mod storage;

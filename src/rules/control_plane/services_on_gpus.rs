@@ -1,9 +1,9 @@
 use crate::k8s::manifests::{Pods, kinds};
 use crate::language::design::{GENERATED, PoolRole};
-use crate::plan::nodes::containers::requests_no_gpu;
 use crate::plan::nodes::{gpu_resource, runtime};
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::pods::Pod;
+use crate::rules::programs::gpus;
 use crate::support::base::{Diagnostic, Report, Severity};
 
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
@@ -52,7 +52,7 @@ fn check(cx: &Context, report: &mut Report) {
 /// Excludes DaemonSets, and launchers whose workers request devices.
 fn requests_no_device(pod: &Pod) -> bool {
     let Some(ManifestPods { object, .. }) = pod.written() else {
-        return requests_no_gpu(pod.workload);
+        return pod.workload.uses_no_gpu() && pod.siblings.iter().all(|shape| gpus(shape) == 0);
     };
 
     let has_devices = |pods: &Pods| {

@@ -1,7 +1,7 @@
+use crate::language::design::WorkloadId;
 use crate::language::design::devices::{Division, Gpus};
 use crate::language::design::model_fit::{VLLM_UTILIZATION, fraction_for};
 use crate::language::design::{Engine, Gpu, Pool, Suggest as _, Workload, gpu_choice};
-use crate::plan::nodes::containers::requests_no_gpu;
 use crate::rules::programs::Program;
 use crate::rules::{Check::Plain, Context, Rule, workloads};
 use crate::support::base::{Diagnostic, Quantity, Rational, Report, Severity};
@@ -18,8 +18,8 @@ pub static RULE: Rule = Rule {
 fn check(cx: &Context, report: &mut Report) {
     cx.check_programs(report, |program| check_memory_fraction(cx, program));
     cx.check_programs(report, |program| check_host_memory(cx, program));
-    for (_, workload, pool) in cx.workloads() {
-        report.extend(check_request(workload));
+    for (id, workload, pool) in cx.workloads() {
+        report.extend(check_request(cx, id));
         if let Some(memory) = Memory::new(cx, workload, pool)
             && memory.is_too_small()
         {
@@ -29,9 +29,10 @@ fn check(cx: &Context, report: &mut Report) {
 }
 
 /// `gpu { memory }` describes the use of a device, but requests none.
-fn check_request(workload: &Workload) -> Option<Diagnostic> {
+fn check_request(cx: &Context, id: WorkloadId) -> Option<Diagnostic> {
+    let workload = &cx.design.workloads[id];
     let memory = workload.gpu_memory?;
-    if !requests_no_gpu(workload) {
+    if !cx.requests_no_gpu(id) {
         return None;
     }
 

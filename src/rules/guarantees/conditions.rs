@@ -1,6 +1,5 @@
 //! The ways in which a design defeats the enforcers of a promise.
 
-use crate::plan::nodes::containers::requests_no_gpu;
 use std::path::Path;
 
 use super::promises::{Promise, limit_on_users};
@@ -148,8 +147,8 @@ pub fn room_for_waiting_pods(cx: &Context, promise: &Promise) -> Option<Diagnost
     if !design.cluster.has_namespace(namespace) || !design.may_limit_namespace(namespace) {
         return None;
     }
-    cx.workloads().find(|(_, job, _)| {
-        job.queue.is_some() && job.namespace == namespace && !requests_no_gpu(job)
+    cx.workloads().find(|(id, job, _)| {
+        job.queue.is_some() && job.namespace == namespace && !cx.requests_no_gpu(*id)
     })?;
 
     let reason = format!(

@@ -79,7 +79,7 @@ fn pinned_cpus(cx: &Context, pod: &Pod) -> i64 {
 fn sizes(cx: &Context, pool: PoolId, field: &str, amount: impl Fn(&Pod) -> i64) -> Vec<PodSize> {
     let mut sizes = Vec::new();
     for pod in cx.pods().iter().filter(|pod| pod.pool_id == Some(pool)) {
-        let (name, needs) = (pod.name().to_owned(), pod.needs(cx));
+        let (name, needs) = (pod.name().to_owned(), pod.shape.needs());
         sizes.push(PodSize { amount: amount(pod), name, at: pod.span(field), needs });
     }
     sizes

@@ -11,7 +11,7 @@ pub static RULE: Rule = Rule {
     severity: Severity::Error,
     summary: "CPU request is not a whole number of cores, but the pool sets full_cores",
     check: Plain(check),
-    on_manifests: &[AsPods, AfterBlocks],
+    on_manifests: &[AsPods, FinalPods],
     ..rule!("odd-cpus")
 };
 

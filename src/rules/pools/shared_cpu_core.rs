@@ -10,7 +10,7 @@ pub static RULE: Rule = Rule {
     severity: Severity::Advice,
     summary: "pod shares a physical CPU core with another pod",
     check: Plain(check),
-    on_manifests: &[AsPods, AfterBlocks],
+    on_manifests: &[AsPods, FinalPods],
     ..rule!("shared-cpu-core")
 };
 

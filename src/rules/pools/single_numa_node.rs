@@ -18,7 +18,7 @@ pub static RULE: Rule = Rule {
     severity: Severity::Error,
     summary: "kubelet's Topology Manager rejects the pod",
     check: Plain(check),
-    on_manifests: &[AfterBlocks],
+    on_manifests: &[FinalPods],
     explains: &[&super::numa_fragmentation::RULE],
     ..rule!("single-numa-node")
 };

@@ -10,7 +10,7 @@ pub static RULE: Rule = Rule {
     severity: Severity::Warning,
     summary: "GPU pod gets no exclusive CPUs in a pool that pins them",
     check: Plain(check),
-    on_manifests: &[AsPods, AfterBlocks],
+    on_manifests: &[AsPods, FinalPods],
     ..rule!("unpinned-cpus")
 };
 

@@ -1,6 +1,5 @@
 use crate::language::design::schedulers::Waiting;
 use crate::language::design::{Suggest as _, Workload, WorkloadId, WorkloadWord};
-use crate::plan::nodes::containers::requests_no_gpu;
 use crate::rules::{Check::Plain, Context, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -83,7 +82,7 @@ fn leaves_only_queue(cx: &Context, id: WorkloadId, workload: &Workload) -> Optio
             .is_some_and(|namespace| namespace.unqueued.contains(&id));
     if !is_job
         || is_reported
-        || requests_no_gpu(workload)
+        || cx.requests_no_gpu(id)
         || workload.queue.is_some()
         || super::private_in_queue::is_kept_apart(cx.design, workload)
         || !queue.pools.contains(&workload.pool?)

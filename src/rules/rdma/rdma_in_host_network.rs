@@ -1,6 +1,6 @@
 use crate::language::design::{Pool, Rdma};
 use crate::plan::nodes::resources::ports;
-use crate::rules::pods::{Pod, Source};
+use crate::rules::pods::Pod;
 use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity, Span};
 
@@ -9,7 +9,7 @@ pub static RULE: Rule = Rule {
     severity: Severity::Warning,
     summary: "RDMA pod in the host network lacks its rails or its interface",
     check: Plain(check),
-    on_manifests: &[AsPods, AfterBlocks],
+    on_manifests: &[AsPods, FinalPods],
     ..rule!("rdma-in-host-network")
 };
 
@@ -46,14 +46,7 @@ pub(in crate::rules) fn with_unknown_addresses(cx: &Context) -> Vec<String> {
 }
 
 fn host_network_span(pod: &Pod) -> Span {
-    match &pod.source {
-        Source::Written(group) => group.spec().span_at("hostNetwork"),
-        Source::Generated(part) => {
-            let blocks = part.pod_blocks();
-            let stated = blocks.iter().rfind(|block| block.value.get("hostNetwork").is_some());
-            stated.map_or(part.at.head, |block| block.span("/hostNetwork"))
-        }
-    }
+    pod.host_network().unwrap_or(pod.at().head)
 }
 
 /// No CNI plugin runs for such a pod. A physical InfiniBand port works without one, and so does a

@@ -3,9 +3,8 @@
 use super::List;
 use crate::k8s::manifests::kinds;
 use crate::k8s::manifests::validate::Verdict;
-use crate::language::design::{Component, GpuVendor, PodSecurity};
+use crate::language::design::{Component, PodSecurity};
 use crate::plan::nodes::admission::certainly_selects;
-use crate::plan::nodes::containers::requests_no_gpu;
 use crate::plan::nodes::placement::Proof;
 use crate::plan::simulate::training::{Step, missing_rate};
 use crate::rules::Context;
@@ -61,8 +60,7 @@ pub(super) fn add(cx: &Context, list: &mut List) {
 }
 
 fn add_chart_resources(cx: &Context, list: &mut List) {
-    let patched = cx.nodes.patches.iter().map(|patched| &patched.shape);
-    for shape in cx.nodes.pods.iter().flatten().chain(patched) {
+    for shape in cx.nodes.pods.iter().flatten() {
         let names = shape.of_charts.keys().chain(shape.requests.keys());
         for name in names.filter(|name| cx.nodes.may_come_from_chart(cx.design, name)) {
             let reason = format!("only a chart can provide `{name}`, so placement ignores it");
@@ -85,7 +83,7 @@ fn add_flavors(cx: &Context, list: &mut List) {
 fn add_training(cx: &Context, list: &mut List) {
     for (_, workload, _) in cx
         .workloads()
-        .filter(|(_, workload, _)| workload.is_training() && !requests_no_gpu(workload))
+        .filter(|(id, workload, _)| workload.is_training() && !cx.requests_no_gpu(*id))
     {
         let subject = workload.subject();
         if workload.model().is_none() {

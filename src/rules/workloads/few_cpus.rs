@@ -14,13 +14,13 @@ pub static RULE: Rule = Rule {
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    report.extend(cx.generated_pods().iter().filter_map(|pod| check_pod(cx, pod)));
+    report.extend(cx.generated_pods().iter().filter_map(check_pod));
 }
 
-fn check_pod(cx: &Context, pod: &Pod) -> Option<Diagnostic> {
+fn check_pod(pod: &Pod) -> Option<Diagnostic> {
     // Each GPU has a process, which a training job feeds with at least one data loader.
     let needed = pod.gpus.saturating_mul(if pod.workload.is_training() { 2 } else { 1 });
-    if pod.gpus < 2 || pod.needs(cx).get("cpu") >= Some(&needed.into()) {
+    if pod.gpus < 2 || pod.shape.needs().get("cpu") >= Some(&needed.into()) {
         return None;
     }
 

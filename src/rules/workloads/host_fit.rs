@@ -4,7 +4,7 @@ use crate::language::design::WorkloadKind;
 use crate::language::design::{Host, Pool, Suggest as _, Workload};
 use crate::plan::nodes::{PodShape, Resources, format_amount};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests};
-use crate::support::base::names::count_of;
+use crate::support::base::names::{count_of, nearest};
 use crate::support::base::{Diagnostic, Quantity, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
@@ -21,7 +21,9 @@ fn check(cx: &Context, report: &mut Report) {
         .workloads()
         .filter(|(_, workload, _)| !matches!(workload.kind, WorkloadKind::Manifest { .. }))
     {
+        // AIC1603 judges the pods that select their own nodes.
         let shapes = cx.nodes.pods[id].iter().enumerate();
+        let shapes = shapes.filter(|(_, shape)| shape.other_hosts().is_none());
         let parts = shapes.filter_map(|(n, shape)| Part::new(cx, workload, n, pool, shape));
         parts.for_each(|part| part.check(report));
     }
@@ -102,6 +104,10 @@ impl<'a> Part<'a> {
     }
 
     fn diagnostic(&self, shortage: &Shortage) -> Diagnostic {
+        if let Some(at) = self.shape.edited_request(|name| name == shortage.name) {
+            return self.edited(shortage, at);
+        }
+
         let diagnostic = match shortage.name {
             "memory" => self.memory(shortage),
             "cpu" => self.cpu(shortage),
@@ -113,6 +119,32 @@ impl<'a> Part<'a> {
         } else {
             self.with_vm_overhead(diagnostic, shortage.name)
         }
+    }
+
+    /// A block or a patch has changed the request, so an edit of the field may not help.
+    fn edited(&self, Shortage { name, requested, available }: &Shortage, at: Span) -> Diagnostic {
+        // An allocatable number of bytes is not round.
+        let available = if *available > 16 << 30 { *available >> 30 << 30 } else { *available };
+        let [requested, most] = [*requested, available].map(|amount| format_amount(name, amount));
+        let message = format!(
+            "a pod of workload `{}` requests {requested} {name}, but nodes in pool `{}` have {most}",
+            self.workload.name, self.pool.name
+        );
+
+        let offered = self.allocatable.keys().map(String::as_str);
+        let help = match nearest(name, offered) {
+            _ if available > 0 => {
+                format!("request at most {most} `{name}` in all containers together")
+            }
+            Some(near) => {
+                format!("request `{near}`, which nodes in pool `{}` provide", self.pool.name)
+            }
+            None => format!("remove the request, or use a pool that provides `{name}`"),
+        };
+        RULE.diagnostic(message)
+            .at(at, "changes the pod's request")
+            .at(self.workload.at.head, "in the pods of this workload")
+            .help(help)
     }
 
     fn with_vm_overhead(&self, diagnostic: Diagnostic, resource: &str) -> Diagnostic {

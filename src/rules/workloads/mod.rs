@@ -110,10 +110,13 @@ impl Unplaced<'_> {
     fn describe(&self, cx: &Context, rule: &Rule) -> Diagnostic {
         let hosts =
             count_of(self.pool.hosts.len(), "host") + " shared by all workloads in the pool";
-        let diagnostic = rule
+        let mut diagnostic = rule
             .diagnostic(self.message())
             .at(self.workload.at.head, count_of(self.shape.count, "pod"))
             .at(self.pool.at.head, hosts);
+        if let Some(at) = self.shape.edited_placement() {
+            diagnostic = diagnostic.at(at, "changes these pods");
+        }
         let diagnostic = self.addon_note(cx).into_iter().fold(diagnostic, Diagnostic::note);
         match &cx.nodes.proof {
             Proof::Short(scarcity) => diagnostic.note(scarcity.text(cx.design, cx.nodes)),

@@ -15,12 +15,10 @@ use crate::generate::lower::Artifacts;
 use crate::generate::lower::object::Document;
 use crate::generate::lower::passes::patches::Change;
 use crate::k8s::manifests::identity::ObjectKey;
-use crate::k8s::manifests::kinds::states_only_rules;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Manifest, Object};
 use crate::language::design::GENERATED;
-use crate::plan::nodes::patched;
-use crate::rules::OnManifests::{AfterBlocks, OnlyWritten, SharedCapacity};
+use crate::rules::OnManifests::{FinalPods, OnlyWritten, SharedCapacity};
 use crate::rules::levels::Levels;
 use crate::rules::{self, has};
 use crate::support::base::compact::set_of;
@@ -61,9 +59,6 @@ fn examine_selection(c: &mut Compilation, input: Input, selection: Selection) ->
     };
     let (declared, applied) =
         (LazyCell::new(|| read(&selection.declared)), read(&selection.applied));
-    if selection.is_running && changes.iter().any(may_change_pods) {
-        c.nodes.patches = patched::shapes(&c.design, &c.nodes, &declared, &applied);
-    }
 
     let origins = Origins { manifest: &applied, documents: &selection.applied, changes };
     let mut after = Verdict::of(c, input, &origins);
@@ -75,6 +70,7 @@ fn examine_selection(c: &mut Compilation, input: Input, selection: Selection) ->
     found.retain(|diagnostic| {
         !reported.contains(&(diagnostic.code, diagnostic.span())) && is_about_objects(c, diagnostic)
     });
+    found.retain(|diagnostic| !is_said_of_workload(c, &origins, diagnostic));
     found.retain(|diagnostic| selection.is_running || !has(diagnostic, SharedCapacity));
 
     let may_correct = !c.design.patches.is_empty() && has_warning_in_workload(c);
@@ -92,7 +88,7 @@ fn examine_selection(c: &mut Compilation, input: Input, selection: Selection) ->
     let mut places = BTreeSet::new();
     let mut all = selection.duplicates;
     for diagnostic in found.into_iter().map(|diagnostic| origins.attribute(diagnostic)) {
-        if has(&diagnostic, AfterBlocks) && !is_about_patch(c, &diagnostic) {
+        if reported.contains(&(diagnostic.code, diagnostic.span())) {
             continue;
         }
         if places.insert((diagnostic.code, diagnostic.span(), diagnostic.help.clone())) {
@@ -102,9 +98,14 @@ fn examine_selection(c: &mut Compilation, input: Input, selection: Selection) ->
     all
 }
 
-/// Whether the pods of any object can have other requests or hosts after a change.
-fn may_change_pods(Change { before, .. }: &Change) -> bool {
-    !states_only_rules(&before.value) && !matches!(&*before.kind, "Namespace" | "RoleBinding")
+/// Whether the design's rules, which read the final pods, have had their say about an object.
+fn is_said_of_workload(c: &Compilation, origins: &Origins, diagnostic: &Diagnostic) -> bool {
+    if has(diagnostic, FinalPods) {
+        return true;
+    }
+    let Some((code, workload)) = origins.subject(c, diagnostic) else { return false };
+    has(diagnostic, SharedCapacity)
+        && c.diagnostics.iter().any(|known| known.code == code && known.points_into(workload))
 }
 
 fn has_warning_in_workload(c: &Compilation) -> bool {
@@ -126,11 +127,6 @@ fn drop_repeated(c: &Compilation, found: &mut Vec<Diagnostic>, unpatched: &[Diag
         diagnostic.severity != Severity::Advice
             && !reported.iter().any(|code| rules::find_the_same(code, diagnostic.code))
     });
-}
-
-fn is_about_patch(c: &Compilation, diagnostic: &Diagnostic) -> bool {
-    let mut places = diagnostic.labels.iter().map(|label| label.span);
-    places.any(|at| c.design.patches.iter().any(|patch| patch.at.whole.touches(at.file, at.start)))
 }
 
 /// Checks the manifests against the classes and the entry points of the bundle.
@@ -204,18 +200,10 @@ impl Origins<'_> {
             change.before.value.pointer(&pointer) != document.value.pointer(&pointer)
         });
         Some(match direct.or(changes.next_back()) {
-            Some(change) => (place_in(change, &pointer), format!("changes {object}")),
+            Some(change) => (change.edits().place(&pointer), format!("changes {object}")),
             None => (document.span, format!("generates {object}")),
         })
     }
-}
-
-/// Where the innermost value around a JSON pointer is written.
-fn place_in(change: &Change, pointer: &str) -> Span {
-    let around = change.places.iter().filter(|(outer, _)| {
-        pointer.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-    });
-    around.max_by_key(|(outer, _)| outer.len()).map_or(change.patch, |(_, span)| *span)
 }
 
 /// The JSON pointer of a generated node. Their spans grow in the order of the document.

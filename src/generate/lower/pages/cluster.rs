@@ -312,14 +312,13 @@ impl Page<'_> {
     fn about_placement(&self, has_workloads: bool) -> String {
         let mut sentences = Vec::new();
         if has_workloads {
-            let is_changed =
-                self.settings.changes_placement || workloads::differ_from_placement(self.c);
+            let is_changed = self.settings.changes_placement;
             let mut shapes = self.c.nodes.pods.iter().flatten();
             let needs_chart = shapes.any(|shape| !shape.of_charts.is_empty());
 
             sentences.push(match self.c.nodes_in_service().proof {
                 _ if is_changed => "**It is not checked whether all workloads fit at once,** \
-                    because a patch or a `pod` block changes what the placement counted."
+                    because a patch changes what the placement counted."
                     .to_owned(),
                 Proof::Fits if needs_chart => "All workloads fit at once, **but the resources \
                     that only a chart provides are not checked.**"

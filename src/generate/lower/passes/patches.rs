@@ -16,6 +16,7 @@ use crate::generate::lower::kubernetes::admission;
 use crate::generate::lower::kubernetes::workloads::{PodBlockChange, pod_block_changes};
 use crate::generate::lower::object::Document;
 use crate::generate::lower::{Artifacts, Content};
+use crate::k8s::manifests::generated::Edits;
 use crate::k8s::manifests::tree::Tree as _;
 use crate::language::design::Patch;
 use crate::plan::objects::patch::names;
@@ -39,6 +40,12 @@ pub(crate) struct Change {
     pub patch: Span,
     /// Where the values at some JSON pointers are written, if that is known more exactly.
     pub places: Vec<(String, Span)>,
+}
+
+impl Change {
+    pub fn edits(&self) -> Edits<'_> {
+        Edits { places: &self.places, otherwise: self.patch }
+    }
 }
 
 /// The path of a document, and its position in that file.
@@ -127,7 +134,7 @@ fn apply_patch(
     artifacts: &mut Artifacts,
     applied: &mut Applied,
 ) -> Option<Diagnostic> {
-    let at = ["merge", "json", "file"].into_iter().find_map(|field| patch.at.set(field))?;
+    let at = patch.body_span()?;
     if switches::is_target(patch) {
         return Some(switches::apply(c, patch, body, artifacts, at));
     }

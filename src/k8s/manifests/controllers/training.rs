@@ -1,6 +1,6 @@
 //! Pods of distributed training controllers.
 
-use super::{Arc, Node, Owner, Pods, as_gang, built_in, container, count, on_demand};
+use super::{Arc, Node, Owner, POD_FIELDS, Pods, as_gang, built_in, container, count, on_demand};
 
 pub(super) fn job_set(owner: &Owner) -> Vec<Pods> {
     let jobs = owner.children_at("spec.replicatedJobs").into_iter();
@@ -65,7 +65,7 @@ pub(super) fn train_job(owner: &Owner) -> Vec<Pods> {
         [trainer].into_iter().chain(patches.filter_map(|patch| node_pod_spec(patch))).collect();
     let nodes = trainer.int("numNodes").or_else(|| runtime?.int("mlPolicy.numNodes")).unwrap_or(1);
 
-    let pods = owner.compose_pods("node", &parts, vec![trainer_container(&parts)], nodes);
+    let pods = owner.pods("node", node_template(&parts), nodes);
     vec![Pods {
         partial: runtime.is_none() || parts.len() > 2 || spec.has("podTemplateOverrides"),
         together: true,
@@ -76,6 +76,19 @@ pub(super) fn train_job(owner: &Owner) -> Vec<Pods> {
 /// The pod `spec` of a runtime's training nodes.
 fn node_pod_spec(runtime: &Node) -> Option<&Arc<Node>> {
     runtime.named("template.spec.replicatedJobs", "node")?.get_path("template.spec.template.spec")
+}
+
+/// `parts` has the TrainJob's `trainer`, and then the pod's `spec` in each patch and in the runtime.
+fn node_template(parts: &[&Arc<Node>]) -> Arc<Node> {
+    let (trainer, specs) = (parts[0], &parts[1..]);
+    let mut containers = vec![trainer_container(parts)];
+    let of_runtime = specs.last().map_or(&[][..], |spec| spec.list(&["containers"]));
+    containers.extend(of_runtime.iter().filter(|other| other.str("name") != "node").cloned());
+
+    let mut fields = Vec::from_iter(parts.iter().flat_map(|part| part.pick(POD_FIELDS)));
+    fields.extend(specs.iter().flat_map(|spec| spec.pick("resources")));
+    fields.push(("containers", trainer.as_list(containers)));
+    trainer.as_map([("spec", trainer.as_map(fields))])
 }
 
 fn trainer_container(parts: &[&Arc<Node>]) -> Arc<Node> {

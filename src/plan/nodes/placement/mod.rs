@@ -75,7 +75,7 @@ impl Scarcity {
         }
 
         let mut patched =
-            nodes.applied_patches.iter().map(|patch| &nodes.pods[patch.workload][patch.index]);
+            nodes.pods.iter().flatten().filter(|shape| shape.edited_placement().is_some());
         if let Some(shape) = patched.find(|shape| shape.count > 0 && shape.candidates.is_empty()) {
             return format!("no node can run a patched pod of `{}`", shape.name);
         }
@@ -181,12 +181,6 @@ pub fn place(design: &Design, manifests: &[Manifest], nodes: &mut Nodes) {
     nodes.surges.take();
     let mut pods = std::mem::take(&mut nodes.pods);
     candidates(design, nodes, &mut pods);
-    for patch in &nodes.applied_patches {
-        let Some(hosts) = &patch.hosts else { continue };
-        let fits =
-            |host: &HostId| nodes.allocatable(*host).is_some_and(|free| patch.shape.fits(free));
-        pods[patch.workload][patch.index].candidates = hosts.iter().copied().filter(fits).collect();
-    }
     manifests.iter().for_each(|manifest| {
         candidates_of_manifest(design, nodes, (manifest, manifests), &mut pods[manifest.workload])
     });
@@ -252,6 +246,14 @@ fn candidates(design: &Design, nodes: &Nodes, pods: &mut Table<Workload, Vec<Pod
         let host_with_data = design.hosts_with_data(workload).next();
 
         for (index, shape) in shapes.iter_mut().enumerate() {
+            if let Some(hosts) = shape.other_hosts() {
+                let fits = nodes.shapes.map(|node| shape.fits(&node.allocatable));
+                let has_room =
+                    |host: &HostId| nodes.shape_of_host[*host].is_some_and(|id| fits[id]);
+                shape.candidates = hosts.iter().copied().filter(has_room).collect();
+                continue;
+            }
+
             let mut eligible = eligible_shapes(nodes, &samples[id], &shape.needs());
             let models = parts.get(index).and_then(|part| gpu_choice::models(design, part, pool));
             if let Some(models) = models {

@@ -1,13 +1,14 @@
 //! Builds a workload's container, including its environment, resources and probes.
 
 use crate::k8s::manifests::pods::Amounts;
-use crate::plan::nodes::containers::{self, Part};
+use crate::plan::nodes::SIDECAR_MILLICORES;
+use crate::plan::nodes::pods::Part;
 use std::collections::BTreeMap;
 
 use crate::k8s::manifests::tree::Tree as _;
 use crate::plan::nodes::privileges::IPC_LOCK;
 use crate::plan::objects::metrics;
-use crate::support::base::compact::set_of;
+use crate::support::base::compact::{map_of, set_of};
 use k8s_openapi::api::core::v1::{
     Capabilities, Container, ContainerPort, EnvVar, ExecAction, HTTPGetAction, Lifecycle,
     LifecycleHandler, Probe, ResourceRequirements, SeccompProfile, SecurityContext, SleepAction,
@@ -133,14 +134,32 @@ impl Template<'_> {
         Some(Lifecycle { pre_stop: Some(hook), ..Default::default() })
     }
 
-    fn planned(&self) -> containers::Container {
-        let part = Part { declared: self.declared, part: self.workload };
-        containers::Container::main(self.cluster.design, self.pool, part, self.shape)
+    /// What the main container requests, in thousandths.
+    fn requests(&self) -> Amounts {
+        let asked = self.shape.requests.iter().chain(&self.shape.of_charts);
+        let mut requests = map_of(asked.map(|(name, amount)| (name.clone(), amount * 1000)));
+        requests.insert("cpu".into(), self.millicores());
+        requests
+    }
+
+    fn limits(&self) -> Amounts {
+        let (workload, mut limits) = (self.workload, self.requests());
+        limits.insert("memory".into(), workload.memory_limit().whole() * 1000);
+        if !self.adds(Addition::DiskLimits) && workload.at.set("ephemeral").is_none() {
+            limits.remove("ephemeral-storage");
+        }
+
+        // A claim can raise the request. Without pinned CPUs, a limit would only cause throttling.
+        if let Some(limit) = workload.limits.as_ref().and_then(|limits| limits.cpu) {
+            limits.insert("cpu".into(), self.millicores().max(limit.into()));
+        } else if !self.pins_cpus() {
+            limits.remove("cpu");
+        }
+        limits
     }
 
     fn resources(&self) -> ResourceRequirements {
-        let planned = self.planned();
-        let mut requests = self.quantities(&planned.requests);
+        let mut requests = self.quantities(&self.requests());
 
         // Kubernetes copies the limit of a device to its request.
         if !self.adds(Addition::WrittenDefaults) {
@@ -148,7 +167,7 @@ impl Template<'_> {
         }
         ResourceRequirements {
             requests: Some(requests),
-            limits: Some(self.quantities(&planned.limits)),
+            limits: Some(self.quantities(&self.limits())),
             claims: non_empty(self.devices().claims.of_container()),
         }
     }
@@ -169,7 +188,9 @@ impl Template<'_> {
 
     /// The CPU request of the main container.
     pub(super) fn millicores(&self) -> i128 {
-        self.planned().request("cpu")
+        let part = Part { declared: self.declared, part: self.workload };
+        let routing = if part.has_router() { SIDECAR_MILLICORES } else { 0 };
+        resources::amount(&self.shape.requests, "cpu") * 1000 + self.shape.thousandths - routing
     }
 
     /// The environment variables that let the pods of a gang find each other.

@@ -46,6 +46,7 @@ pub struct Template<'a> {
     pub declared: &'a Workload,
     pub pool_id: PoolId,
     pub pool: &'a Pool,
+    /// What the fields ask for, before any `pod` block or patch.
     pub shape: &'a PodShape,
     pub room: Room,
     pub(super) grants: Grants,
@@ -61,7 +62,7 @@ impl<'a> Template<'a> {
         pool_id: PoolId,
         shape: &'a PodShape,
     ) -> Self {
-        let pool = &cluster.design.pools[pool_id];
+        let (pool, shape) = (&cluster.design.pools[pool_id], shape.asked());
         let grants = Grants::generated(cluster.design, pool_id, workload, shape);
         let (in_bundle, devices) = (workload, OnceCell::new());
         let room = Room::default();

@@ -4,7 +4,6 @@ use super::html::options;
 use super::offer::Offer;
 use crate::generate::Compilation;
 use crate::generate::view::queues::Devices;
-use crate::generate::view::workloads;
 use crate::support::base::Rational;
 use crate::support::base::escape::markup;
 use crate::support::base::names::{count_of, grouped};
@@ -68,11 +67,7 @@ fn of_workloads(c: &Compilation) -> Vec<String> {
 
 fn requested_gpus(c: &Compilation) -> Option<String> {
     let mut devices = Devices::default();
-    c.design
-        .workloads
-        .ids()
-        .into_iter()
-        .for_each(|id| devices.add_pods(c, workloads::shapes(c, id)));
+    c.design.workloads.ids().into_iter().for_each(|id| devices.add_pods(c, &c.nodes.pods[id]));
     (!devices.is_empty()).then(|| format!("the workloads request {}", devices.text()))
 }
 

@@ -8,6 +8,7 @@ use crate::generate::lower::kinds::tolerations;
 use crate::generate::lower::object::Document;
 use crate::language::design::{MigStrategy, Origin, PoolId, Workload, WorkloadKind};
 use crate::plan::nodes::health_taint;
+use crate::plan::nodes::pods::Part;
 use crate::plan::pods::Template;
 use crate::support::base::Quantity;
 
@@ -90,8 +91,7 @@ pub(crate) fn pod(
     workload: &Workload,
 ) -> Option<(PodTemplateSpec, Vec<Document>)> {
     let pool_id = workload.pool?;
-    let shape =
-        &crate::plan::nodes::pods::of_workload(&c.design, &c.nodes, workload).into_iter().next()?;
+    let shape = &Part { declared: workload, part: workload }.asked(&c.design, &c.nodes)?;
     let template = Template::new(c.cluster(), workload, workload, pool_id, shape);
     let mut pod = template.job_pod("batch", "test");
     // Tests must not preempt pods, and must not depend on a batch scheduler.

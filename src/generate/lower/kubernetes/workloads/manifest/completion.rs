@@ -227,7 +227,8 @@ impl Completion<'_> {
             at: declared.at.clone(),
             ..test_pod::workload(c, id, &self.object.home, &name)
         };
-        let Some(shape) = pods::of_workload(&c.design, &c.nodes, &twin).pop() else { return };
+        let part = pods::Part { declared: &twin, part: &twin };
+        let Some(shape) = part.asked(&c.design, &c.nodes) else { return };
         let template = Template::new(c.cluster(), declared, &twin, id, &shape);
         let devices = template.devices_beside_own(written.has_other_claims());
 
