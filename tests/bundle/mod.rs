@@ -53,6 +53,7 @@ mod running_clusters;
 mod running_pods;
 mod sites;
 pub mod small_clusters;
+mod spellings;
 mod stated_fields;
 pub mod stock_hosts;
 pub mod storage;

@@ -301,37 +301,3 @@ fn a_manifest_across_trays_needs_its_channel() {
         assert_reports(&with(hosts, claim), "has no IMEX channel", false);
     }
 }
-
-/// A role, a MIG request, a `pod` block or an operator makes the pod differ from these fields.
-#[test]
-fn no_rule_or_generator_reads_the_resources_of_a_workload() {
-    let mut directories = vec![std::path::PathBuf::from("src/rules"), "src/generate".into()];
-    let mut found = Vec::new();
-
-    while let Some(directory) = directories.pop() {
-        for path in std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()) {
-            if path.is_dir() {
-                directories.push(path);
-                continue;
-            }
-            if path.extension().is_none_or(|extension| extension != "rs") {
-                continue;
-            }
-
-            let text = std::fs::read_to_string(&path).unwrap();
-            for chain in
-                text.split(|letter: char| !letter.is_alphanumeric() && !"._".contains(letter))
-            {
-                let names = Vec::from_iter(chain.split('.'));
-                let reads = |pair: &[&str]| {
-                    ["workload", "part", "w", "declared", "job", "service"].contains(&pair[0])
-                        && ["gpus", "cpu", "cpu_fraction", "memory"].contains(&pair[1])
-                };
-                if names.windows(2).any(reads) {
-                    found.push(format!("{}: {chain}", path.display()));
-                }
-            }
-        }
-    }
-    assert!(found.is_empty(), "{found:#?}");
-}

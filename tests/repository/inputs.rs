@@ -9,7 +9,7 @@ use crate::bundle::enum_values as sweep;
 use crate::common::{EXAMPLES, StringMap, example, with_edits, write_files};
 
 const CHECK: &str = "check --format json\n";
-const BUILD: &str = "check --format json\nbuild --quiet -o OUT/bundle\n";
+const BUILD: &str = "check --format json\nbuild --quiet -o OUT/bundle\ncapacity\n";
 const COMPARE: &str = "diff old/cluster.aic cluster.aic --format json
 diff cluster.aic old/cluster.aic --markdown
 rollout old/cluster.aic cluster.aic
@@ -59,7 +59,7 @@ fn files_in(directory: &Path) -> StringMap {
 #[ignore = "writes files for .ci/bundles into the directory AIC_INPUTS_TO"]
 fn export_inputs() {
     for name in EXAMPLES {
-        export(&format!("example-{name}"), &example(name), &format!("{BUILD}capacity\nimages\n"));
+        export(&format!("example-{name}"), &example(name), &format!("{BUILD}images\n"));
     }
     for release in entries("tests/released") {
         for design in entries(release.to_str().unwrap()) {
