@@ -136,6 +136,9 @@ pub struct Change {
     /// Whether the change is to Helm values that the user wrote.
     #[serde(skip)]
     has_user_values: bool,
+    /// Whether the change is to a manifest of the user, or to a patched field.
+    #[serde(skip)]
+    is_handwritten: bool,
     /// Like [`Loss::extent`], for a change that fails by itself. It includes the hidden values.
     #[serde(skip)]
     pub(crate) extent: String,
@@ -202,7 +205,7 @@ fn as_lines<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error>
     serializer.collect_seq(text.lines())
 }
 
-/// Compares two bundles, and hides the values of Secrets.
+/// Compares two bundles, and hides what can be a credential.
 pub fn compare(old: &Side, new: &Side) -> Result<Comparison, String> {
     let mut comparison = compare_files(old, new)?;
     for change in &mut comparison.changes {

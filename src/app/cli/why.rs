@@ -136,12 +136,7 @@ fn print_origin(
     field: &str,
 ) -> Result<(), String> {
     let mut object = document.value.clone();
-    crate::compare::hide(
-        kind_and_name(&document.value).0,
-        &Default::default(),
-        Some(&mut object),
-        "secret",
-    );
+    crate::compare::hide(path, &document.value, &Default::default(), &mut object, "secret");
 
     let Some((pointer, value)) = get_field(&object, field) else {
         return Err(format!("{path} has no field `{field}`"));

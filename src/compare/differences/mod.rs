@@ -3,6 +3,7 @@
 pub(super) mod allocators;
 pub(super) mod blocks;
 pub(super) mod cluster;
+pub(super) mod embedded_files;
 pub mod fields;
 pub(super) mod files;
 pub(super) mod machines;

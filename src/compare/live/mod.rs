@@ -92,7 +92,9 @@ pub(crate) fn compare_with_coverage(
         if found.extract_if(.., is_new).count() > 0 {
             unapplied.push(id.to_string());
         }
-        out.extend(found.into_iter().map(|drift| without_secrets(id, drift)));
+        out.extend(
+            found.into_iter().map(|drift| without_secrets(&object.file, &object.value, drift)),
+        );
     }
 
     out.extend(orphaned_objects(&live, &desired, &design_name));
@@ -137,9 +139,12 @@ fn by_identity(objects: &[Value]) -> BTreeMap<ObjectId, &Value> {
     objects.iter().filter_map(|object| Some((ObjectId::of(object)?, object))).into_map()
 }
 
-fn without_secrets(id: &ObjectId, mut drift: Drift) -> Drift {
-    super::report::secrets::hide(&id.kind, &drift.field, drift.design.as_mut(), "design");
-    super::report::secrets::hide(&id.kind, &drift.field, drift.cluster.as_mut(), "cluster");
+fn without_secrets(file: &str, object: &Value, mut drift: Drift) -> Drift {
+    for (value, side) in [(&mut drift.design, "design"), (&mut drift.cluster, "cluster")] {
+        if let Some(value) = value {
+            super::report::secrets::hide(file, object, &drift.field, value, side);
+        }
+    }
     drift
 }
 
@@ -153,10 +158,9 @@ fn orphaned_objects(
     for (id, object) in live {
         let is_ours = is_managed_by_aic(object) && !is_of_other_design(object, design);
         if is_ours && !desired.contains_key(id) {
-            orphans.push(without_secrets(
-                id,
-                Drift::for_object(&id.to_string(), None, Some(object), DELETE),
-            ));
+            // Its file is unknown, so it may have been a workload's.
+            let drift = Drift::for_object(&id.to_string(), None, Some(object), DELETE);
+            orphans.push(without_secrets("kubernetes/workloads/unknown/", object, drift));
         }
     }
     orphans

@@ -1,6 +1,7 @@
 //! Prepares a comparison for display: sorts changes by impact and groups similar changes.
 
 pub(crate) mod causes;
+mod free_text;
 pub mod html;
 pub mod markdown;
 mod programs;
@@ -179,6 +180,12 @@ fn difference(field: &Field) -> Difference {
             if old.contains('\n') || new.contains('\n') =>
         {
             Difference::Lines(changed_lines(&super::pieces(old, new).unwrap_or_default()))
+        }
+        (Some(Value::String(old)), None) if old.contains('\n') => {
+            Difference::Lines(changed_lines(&super::pieces(old, "").unwrap_or_default()))
+        }
+        (None, Some(Value::String(new))) if new.contains('\n') => {
+            Difference::Lines(changed_lines(&super::pieces("", new).unwrap_or_default()))
         }
         (Some(old), Some(new)) if let Some((removed, added)) = members(old, new) => {
             Difference::Members(removed, added)

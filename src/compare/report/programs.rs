@@ -29,7 +29,7 @@ const PROGRAMS: &str =
 
 /// One side of a change.
 pub(super) struct Words<'a> {
-    side: &'a str,
+    pub side: &'a str,
     /// The words of the other side. A hidden word that is among them has not changed.
     others: BTreeSet<String>,
 }
@@ -53,23 +53,6 @@ impl<'a> Words<'a> {
         if !is_harmless(name, &text, KNOWN_VARIABLE.is_match(name)) {
             *value = format!("({} value hidden)", self.side).into();
         }
-    }
-
-    /// Hides the variables and the credentials in the text of a file.
-    pub fn hide_lines(&self, text: &mut String) {
-        static SETTING: LazyLock<Regex> =
-            LazyLock::new(|| regex(r#"(?m)^(\s*(?:export +)?"?([\w.-]+)"? *[=:] *)(\S.*)$"#));
-
-        let hidden = SETTING.replace_all(text, |found: &regex::Captures| {
-            let (line, [start, name, value]) = found.extract();
-            let is_variable = !name.contains(char::is_lowercase);
-            let is_shown = match is_variable {
-                true => is_harmless(name, value, KNOWN_VARIABLE.is_match(name)),
-                false => name == "key" || !redact::is_credential_name(name),
-            };
-            if is_shown { line.to_owned() } else { format!("{start}{}", self.placeholder(value)) }
-        });
-        *text = hidden.into_owned();
     }
 
     /// `value` is a list of arguments, or a script.

@@ -134,6 +134,14 @@ pub(crate) fn is_namesake(object: &impl Tree) -> bool {
         && ALL.iter().any(|known| known.kind == kind && !known.groups.contains(&group))
 }
 
+/// Whether `aic` knows which fields of a kind take free text. A CRD can have it in any default.
+pub(crate) fn is_understood(group: &str, kind: &str) -> bool {
+    let is_controller = crate::language::design::Controller::ALL
+        .iter()
+        .any(|controller| (controller.group(), controller.kind()) == (group, kind));
+    is_controller || crate::k8s::openapi::is_built_in(group) && group != "apiextensions.k8s.io"
+}
+
 /// Whether an object has no pod template, and names no other object than its namespace. These kinds
 /// are most of a bundle with many teams.
 pub(crate) fn states_only_rules(object: &impl Tree) -> bool {

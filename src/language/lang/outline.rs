@@ -45,10 +45,12 @@ fn is_public(name: &str, value: &Value) -> bool {
         Value::Text(text) => {
             !text.contains(char::is_whitespace)
                 && !redact::is_credential(name, text)
-                && redact::urls(text, "") == **text
+                && redact::urls_in_report(text) == **text
         }
         // An argument can be a password that only the word before it gives away.
         Value::List(_) if name.contains("command") || name.contains("arg") => false,
+        // A mount option can be a password too.
+        Value::List(_) if name == "options" => false,
         Value::List(items) => items.iter().all(|item| is_public(name, item)),
         Value::Map(_) | Value::Record(_) => false,
         _ => true,

@@ -6,6 +6,7 @@ mod harmless;
 mod ports;
 
 use super::install_plan;
+use crate::compare::differences::embedded_files;
 use crate::compare::differences::files::differs_in_comments;
 use crate::compare::differences::renames::files_of_renamed_pools;
 use crate::compare::reading::earlier;
@@ -178,6 +179,8 @@ struct Changed<'a> {
     /// The devices mentioned in the changed lines.
     devices: BTreeSet<&'a str>,
     has_user_values: bool,
+    /// Whether a patch sets one of the changed fields.
+    is_patched: bool,
     notices: Vec<&'static str>,
     /// The rule of each changed field, with the field's index.
     field_facts: Vec<(&'static Fact, usize)>,
@@ -444,6 +447,13 @@ impl ImpactAnalyzer<'_> {
 
     /// The fields that differ. For Argo CD, a bundle writes some of the API server's defaults.
     fn changed_fields(&self, sides: [&Object; 2]) -> Vec<Field> {
+        if let [Some(old), Some(new)] = sides.map(|object| embedded_files::decoded(&object.value)) {
+            // The decoded form lacks the modes of the files, which may be all that differs.
+            let decoded = fields::compare(&old, &new);
+            if !decoded.is_empty() {
+                return decoded;
+            }
+        }
         if !self.controllers.contains(&"argocd") {
             return fields::compare(&sides[0].value, &sides[1].value);
         }
@@ -603,6 +613,7 @@ impl ImpactAnalyzer<'_> {
         let mut subject = Changed {
             devices,
             has_user_values,
+            is_patched: fields.iter().any(|field| self.is_overridden([old, new], field)),
             field_facts: facts.clone(),
             ..Changed::document(name, documents[1], &self.maps[1], &pointer)
         };
@@ -642,12 +653,22 @@ impl ImpactAnalyzer<'_> {
         let Some((release, _)) = gitops::release(&sides[1].file, &sides[1].value) else {
             return kind_of(&sides[1].value) == "HelmChartConfig";
         };
-        let is_overridden = |field: &Field| {
-            self.maps.iter().zip(sides).any(|(map, object)| {
-                map.override_of(&object.file, object.index, &field.path.pointer()).is_some()
-            })
-        };
-        crate::plan::addons::operators::named(release).is_none() || fields.iter().any(is_overridden)
+        crate::plan::addons::operators::named(release).is_none()
+            || fields.iter().any(|field| self.is_overridden(sides, field))
+    }
+
+    /// Whether a patch or a chart value of the design sets a field.
+    fn is_overridden(&self, sides: [&Object; 2], field: &Field) -> bool {
+        let pointer = field.path.pointer();
+        let mut maps = self.maps.iter().zip(sides);
+        maps.any(|(map, object)| map.override_of(&object.file, object.index, &pointer).is_some())
+    }
+
+    /// Whether a file belongs to a `manifest` workload of either revision.
+    fn is_manifest(&self, file: &str) -> bool {
+        let Some(folder) = BundlePath(file).workload() else { return false };
+        let mut workloads = self.before.workloads.iter().chain(&self.after.workloads);
+        workloads.any(|workload| workload.kind == "manifest" && workload.name == folder)
     }
 
     /// Whether a PVC is bound statically, or has a StorageClass that is known not to expand it.
@@ -782,6 +803,7 @@ impl ImpactAnalyzer<'_> {
             origin,
             devices,
             has_user_values,
+            is_patched,
             notices,
             mut field_facts,
         } = changed;
@@ -825,6 +847,7 @@ impl ImpactAnalyzer<'_> {
             is_released: false,
             is_unchecked: is_unchecked && impact == Impact::Unknown,
             has_user_values,
+            is_handwritten: is_patched || self.is_manifest(file),
         });
     }
 }
