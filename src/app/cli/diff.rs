@@ -42,7 +42,7 @@ pub struct Arguments {
 
 /// Runs the command. Fails on losses and on gated impacts, unless they are accepted.
 pub fn run(arguments: &Arguments) -> Result<i32, String> {
-    let (allowed, common) = split_allowed_impacts(&arguments.common.clone().for_report());
+    let (allowed, common) = split_allowed_impacts(&arguments.common);
     if let Some(dump) = &arguments.live {
         return diff_live(dump, arguments, &common);
     }

@@ -27,6 +27,7 @@ use crate::support::base::compact::IntoSet as _;
 use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 use crate::support::base::names::count_of;
+use crate::support::base::redact;
 use crate::support::base::{Changed, Diagnostic, Severity, Sources as _};
 use crate::support::disk;
 use crate::support::transaction::Transaction;
@@ -469,7 +470,15 @@ impl<'a> Site<'a> {
 
         let CompileArgs { lock, set, params, .. } = self.common;
         params.iter().for_each(|file| option("--params", &file.to_string_lossy()));
-        set.iter().for_each(|pair| option("--set", pair));
+        for pair in set {
+            // A message must not repeat a string, which can be a credential.
+            match pair.split_once('=') {
+                Some((name, value)) if !redact::is_amount(value) => {
+                    option("--set", &format!("{name}=VALUE"))
+                }
+                _ => option("--set", pair),
+            }
+        }
         if lock.is_some() || self.has_overrides() {
             option("--lock", &self.path);
         }

@@ -30,6 +30,7 @@ mod mv;
 mod new;
 mod options;
 mod output;
+mod passed_strings;
 mod previous;
 mod progress;
 pub mod render;
@@ -189,9 +190,6 @@ pub struct CompileArgs {
     /// Lock file for this environment [default: the lock file next to the entry file]
     #[arg(long, value_name = "FILE")]
     pub lock: Option<std::path::PathBuf>,
-    /// Whether the output is a report, which others read.
-    #[arg(skip)]
-    is_report: bool,
     /// Whether the command prints no advice.
     #[arg(skip)]
     hides_advice: bool,
@@ -223,10 +221,6 @@ pub struct CompileArgs {
 }
 
 impl CompileArgs {
-    fn for_report(self) -> Self {
-        Self { is_report: true, ..self }
-    }
-
     /// Only the text for people leaves advice out.
     fn showing_advice(self, is_requested: bool) -> Self {
         Self { hides_advice: !is_requested && self.format == Format::Human, ..self }

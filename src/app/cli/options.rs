@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use super::passed_strings::PassedStrings;
 use super::{CompileArgs, progress};
 use crate::app::revision::Revision;
 use crate::generate::check::check_for;
@@ -57,9 +58,10 @@ fn options_from(
     Ok(Options { set, definitions, lock: Some(lock_of(target, common)?), ..Options::default() })
 }
 
-fn assignment(pair: &str) -> Result<(String, String), String> {
+pub(super) fn assignment(pair: &str) -> Result<(String, String), String> {
     let Some((name, value)) = pair.split_once('=') else {
-        return Err(format!("`--set` expects `name=value`, but got `{pair}`"));
+        // Without its name, the argument may be a credential.
+        return Err("`--set` expects `name=value`, but an argument has no `=`".into());
     };
     Ok((name.trim().to_owned(), value.trim().to_owned()))
 }
@@ -138,8 +140,7 @@ pub fn compile_from(
     default_bundle_path(&mut compilation, target);
     blame_later_devices(&mut compilation, target, &lock_of(target, common)?);
     add_flags_to_help(&mut compilation, target, common);
-    blame_parameter_files(&mut compilation, target, common);
-    hide_passed_values(&mut compilation, target, common);
+    report_settings(&mut compilation, target, common);
     Ok(compilation)
 }
 
@@ -173,8 +174,7 @@ pub fn check(
     }
     blame_later_devices(&mut checked.compilation, target, &lock_of(target, common)?);
     add_flags_to_help(&mut checked.compilation, target, common);
-    blame_parameter_files(&mut checked.compilation, target, common);
-    hide_passed_values(&mut checked.compilation, target, common);
+    report_settings(&mut checked.compilation, target, common);
     if default_bundle_path(&mut checked.compilation, target) {
         checked.bundle = None;
     }
@@ -215,6 +215,14 @@ fn blame_later_devices(c: &mut Compilation, target: &Target, lock_file: &str) {
         }
     }
     std::sync::Arc::make_mut(&mut c.design_mut().lock).faults = faults;
+}
+
+/// Points the diagnostics at the files of the settings, and hides the strings that were passed.
+fn report_settings(c: &mut Compilation, target: &Target, common: &CompileArgs) {
+    let passed = PassedStrings::new(common, &c.sources);
+    passed.hide_in_messages(c);
+    blame_parameter_files(c, target, common);
+    passed.hide_in_excerpts(&mut c.sources);
 }
 
 /// Reports a wrong parameter in the last file that sets it.
@@ -270,31 +278,11 @@ pub fn compile_revision(
     let request = Request { levels: Some(&levels(&target, common)?), ..Request::default() };
     let mut compilation = run(revision, &target.entry, options, request).0;
     compilation.check_patches(&levels(&target, common)?);
-    hide_passed_values(&mut compilation, &target, common);
+    let passed = PassedStrings::new(common, &compilation.sources);
+    passed.hide_in_messages(&mut compilation);
+    passed.hide_in_excerpts(&mut compilation.sources);
     default_bundle_path(&mut compilation, &target);
     Ok(compilation)
-}
-
-/// A value that is not in Git can be a credential, and any diagnostic can quote it.
-fn hide_passed_values(c: &mut Compilation, target: &Target, common: &CompileArgs) {
-    if !common.is_report || common.set.is_empty() && common.params.is_empty() {
-        return;
-    }
-
-    let passed = options(target, common).map(|options| options.set).unwrap_or_default();
-    let values = passed.iter().map(|(_, value)| value.trim_matches('"'));
-    for value in values.filter(|value| !crate::support::base::redact::is_amount(value)) {
-        let quoted = crate::support::base::text::regex(&format!(
-            r"\b{{start-half}}{}\b{{end-half}}",
-            regex::escape(value)
-        ));
-        for found in &mut c.diagnostics {
-            let labels = found.labels.iter_mut().map(|label| &mut label.text);
-            let texts =
-                labels.chain([&mut found.message]).chain(&mut found.notes).chain(&mut found.help);
-            texts.for_each(|text| *text = quoted.replace_all(text, "(hidden)").into_owned());
-        }
-    }
 }
 
 /// Compiles and outlines a target whose files, including its parameter file, are edited in memory.

@@ -145,7 +145,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     if let Some(source) = &arguments.init {
         return setup::run(source, &arguments.common);
     }
-    let (allowed, common) = split_allowed_impacts(&arguments.common.clone().for_report());
+    let (allowed, common) = split_allowed_impacts(&arguments.common);
     let (mut steps, mut sites) = match checked_sites(arguments, &common) {
         Ok(sites) => (Vec::new(), sites),
         Err(message) => (vec![Step::broken("Project", "", message)], Vec::new()),

@@ -36,7 +36,7 @@ pub(super) fn command(target: Option<&Target>) -> String {
 
 /// Runs the command.
 pub fn run(arguments: &Arguments) -> Result<i32, String> {
-    let (allowed, common) = split_allowed_impacts(&arguments.common.clone().for_report());
+    let (allowed, common) = split_allowed_impacts(&arguments.common);
     let pairs = arguments.sides.read(&common)?;
     arguments.sides.annotate(Vec::new(), &[], &common)?;
     if arguments.script && (pairs.len() > 1 || common.format == Format::Json) {

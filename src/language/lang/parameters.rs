@@ -24,7 +24,12 @@ impl Lang<'_> {
 
         if let Some((_, text)) = self.options.set.iter().rev().find(|(name, _)| *name == key) {
             let parameter = Parameter { key: &key, declared: binding.span };
-            return self.setting(parameter, text, ty.as_ref());
+            let value = self.setting(parameter, text, ty.as_ref());
+            let is_version = matches!((&ty, &value), (Some(Type::Version), Value::Text(_)));
+            if is_version || !may_have_text(&value) {
+                self.map.borrow_mut().settings_without_text.insert(key);
+            }
+            return value;
         }
         if let Some(given) = self.given_value(&module, &binding.name, ty.as_ref()) {
             return given;
@@ -68,5 +73,14 @@ impl Lang<'_> {
                 self.error(fault::unknown_setting(name, text, &known, span));
             }
         }
+    }
+}
+
+/// An invalid setting counts too, because it may be a string for another parameter.
+fn may_have_text(value: &Value) -> bool {
+    match value {
+        Value::Text(_) | Value::Map(_) | Value::Record(_) | Value::Poison => true,
+        Value::List(items) => items.iter().any(may_have_text),
+        _ => false,
     }
 }

@@ -69,6 +69,8 @@ pub struct SourceMap {
     pub(crate) expressions: std::collections::BTreeSet<Span>,
     /// Strings that source excerpts must not show.
     pub(crate) credentials: Vec<String>,
+    /// The parameters that were set to a valid value without any string.
+    pub(crate) settings_without_text: std::collections::BTreeSet<String>,
     /// The texts without `credentials`, once they were needed.
     shown: OnceLock<Vec<OnceLock<Arc<str>>>>,
 }
@@ -78,6 +80,17 @@ impl SourceMap {
     pub(crate) fn mask(&mut self, file: FileId, visible: &[Span]) {
         let source = &mut self.files[file.0 as usize];
         source.text = super::sheet::masked(&source.text, visible).into();
+    }
+
+    /// Replaces a part of a file with asterisks in all later output. Its lines stay.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn conceal(&mut self, span: Span) {
+        let source = &mut self.files[span.file.0 as usize];
+        let mut bytes = source.text.as_bytes().to_vec();
+        for byte in &mut bytes[span.start as usize..span.end as usize] {
+            *byte = if *byte == b'\n' { b'\n' } else { b'*' };
+        }
+        source.text = String::from_utf8_lossy(&bytes).into();
     }
 
     /// The text of a file, with asterisks in place of credentials.

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 
 use super::options::options;
+use super::passed_strings::PassedStrings;
 use super::sides::load_bundle;
 use super::{CompileArgs, paths_in, print_line};
 use crate::compare::report::text;
@@ -174,7 +175,11 @@ fn run_case(
         let folder = project.disk.root.join("tests/snapshots").join(&case.name);
         failures.extend(snapshot(&folder, &part, &compilation, accept)?);
     }
-    Ok((!failures.is_empty()).then(|| failures.join("\n")))
+    if failures.is_empty() {
+        return Ok(None);
+    }
+    let passed = PassedStrings::new(common, &compilation.sources);
+    Ok(Some(passed.hidden_in(&failures.join("\n"))))
 }
 
 /// Compiles a case's design with its parameters and evaluates its assertions.
