@@ -115,7 +115,7 @@ pub(crate) fn statements(comparison: &Comparison) -> [Vec<String>; 2] {
 
     let mut losses = with_causes(found);
     let mut others = losses.split_off(comparison.losses.len());
-    let unchecked = comparison.not_checked();
+    let unchecked = comparison.unexplained();
     if !unchecked.is_empty() {
         let names = markup(&some_of(&unchecked));
         others.push(format!("**Not checked:** the effects of the changes to {names}"));

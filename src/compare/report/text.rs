@@ -113,7 +113,7 @@ impl TextWriter {
     }
 
     fn not_checked(&mut self, comparison: &Comparison) {
-        let names = comparison.not_checked();
+        let names = comparison.unexplained();
         if !names.is_empty() {
             self.line(&format!(
                 "\nThe effects of the changes to {} were not checked.",

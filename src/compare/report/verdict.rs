@@ -78,6 +78,30 @@ impl Comparison {
             .collect()
     }
 
+    /// The changes of [`Self::not_checked`] about which a report says nothing else.
+    pub(super) fn unexplained(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        for change in &self.changes {
+            if !change.fails() && change.is_up_to_a_program() && !self.explains(change) {
+                names.push(change.name().to_owned());
+            }
+        }
+        names
+    }
+
+    fn explains(&self, change: &Change) -> bool {
+        let has_known_effect =
+            |change: &Change| !matches!(change.impact, Impact::None | Impact::Unknown);
+        if has_known_effect(change) {
+            return true;
+        }
+
+        // An install plan repeats the checksums and the arguments of its pool's files.
+        let Some(Setting::InstallPlan(pool)) = change.setting() else { return false };
+        let mut of_pool = self.changes.iter().filter(|other| other.path().pool() == Some(pool));
+        of_pool.any(has_known_effect)
+    }
+
     /// What is not accepted, each with the edited line. `aic.accept` lacks the `needed` lines.
     #[cfg(not(target_arch = "wasm32"))]
     pub(crate) fn objections(&self, needed: &[String]) -> Vec<String> {
@@ -128,7 +152,7 @@ impl Comparison {
 
     /// The most important thing to say about the change.
     pub fn headline(&self) -> String {
-        let unchecked = self.not_checked().len();
+        let unchecked = self.unexplained().len();
         match &self.losses[..] {
             [only] => only.message.clone(),
             [first, rest @ ..] => format!("{} ({} more)", first.message, rest.len()),
