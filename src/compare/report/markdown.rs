@@ -42,7 +42,7 @@ fn body(comparison: &Comparison, limit: usize) -> String {
         out += "Running workloads are not affected.\n";
     }
 
-    let rest = objects(comparison, limit.saturating_sub(out.len()), &mut BTreeSet::new());
+    let rest = objects(comparison, limit.saturating_sub(out.len()));
     out + &rest
 }
 
@@ -63,26 +63,16 @@ fn edits(edits: &[String], limit: usize) -> String {
     out + "\n### Losses and restarts\n\n"
 }
 
-/// Renders the figures and changed objects that `shown` lacks, and adds them to it.
-pub(crate) fn objects(
-    comparison: &Comparison,
-    limit: usize,
-    shown: &mut BTreeSet<String>,
-) -> String {
-    let mut sections = sections(comparison);
-    for section in &mut sections {
-        section.groups.retain(|group| shown.insert(part(group)));
-    }
-    sections.retain(|section| !section.groups.is_empty());
+/// Renders the figures and the changed objects.
+fn objects(comparison: &Comparison, limit: usize) -> String {
+    let sections = sections(comparison);
 
     let mut out = String::new();
     let (disruptive, harmless) =
         sections.split_at(sections.partition_point(|section| section.impact > Impact::None));
     let mut omitted: usize =
         disruptive.iter().map(|section| add(comparison, section, &mut out, limit)).sum();
-    out.extend(
-        Some(metrics_table(&comparison.cluster)).filter(|table| shown.insert(table.clone())),
-    );
+    out += &metrics_table(&comparison.cluster);
     omitted +=
         harmless.iter().map(|section| add(comparison, section, &mut out, limit)).sum::<usize>();
 

@@ -1,6 +1,8 @@
 //! Prepares a comparison for display: sorts changes by impact and groups similar changes.
 
 pub(crate) mod causes;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) mod digest;
 mod free_text;
 pub mod html;
 pub mod markdown;

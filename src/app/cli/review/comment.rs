@@ -1,10 +1,10 @@
-//! Renders a review for the terminal, and as one pull request comment within GitHub's size limit.
+//! Renders a review for the terminal, and as one pull request comment that fits a screen.
 
 use std::collections::BTreeSet;
 
 use super::{Step, Verdict, overview};
-use crate::compare::Comparison;
-use crate::compare::report::markdown::{MARK, MAX_COMMENT_LEN, objects};
+use crate::compare::report::digest;
+use crate::compare::report::markdown::{MARK, MAX_COMMENT_LEN};
 use crate::compare::report::text::brief;
 use crate::support::base::compact::Order as _;
 use crate::support::base::escape::{code, markup, prose};
@@ -13,6 +13,10 @@ use crate::support::base::text::boundary;
 
 /// With more steps, the table lists the failures first and counts the rest.
 const MAX_ROWS: usize = 100;
+/// The changed objects get the lines that the rest of the comment leaves of these.
+const SCREEN_LINES: usize = 40;
+/// The job log has the rest of a step's diagnostics or failed tests.
+const MAX_DETAIL_LINES: usize = 12;
 /// A section with less space would show nothing useful.
 const MIN_SECTION_LEN: usize = 1500;
 
@@ -48,20 +52,51 @@ pub fn markdown(project: &str, passes: bool, steps: &[Step]) -> String {
     out += &overview::rollout(steps);
 
     let rows = rows(steps);
-    out += "\n### Steps\n\n| Step | Result | Summary |\n|---|---|---|\n";
+    out += "\n| Step | Result | Summary |\n|---|---|---|\n";
     out.extend(rows.iter().take(MAX_ROWS).map(String::as_str));
 
     let space = MAX_COMMENT_LEN.saturating_sub(out.len());
-    let mut sections = sections(steps, space);
+    let mut sections = sections(steps);
     let is_cut = rows.len() > MAX_ROWS || sections.len() > space / MIN_SECTION_LEN;
     sections.truncate(space / MIN_SECTION_LEN);
-    share(space, &mut sections);
-
-    if steps.iter().filter(|step| step.rollout.is_some()).count() > 1 {
-        out += "\nA change that several sites share is shown under the first of them.\n";
+    for section in &sections {
+        out += &section.render(space / sections.len());
     }
-    out.extend(sections.into_iter().map(|section| section.text));
-    out + if is_cut { "\nThe job log has the steps that do not fit in this comment.\n" } else { "" }
+    if is_cut {
+        out += "\nThe job log has the steps that do not fit in this comment.\n";
+    }
+
+    let changes = changed_objects(steps, &out);
+    out + &changes
+}
+
+/// A folded list of the changes to the bundles, as far as it fits below `above`.
+fn changed_objects(steps: &[Step], above: &str) -> String {
+    /// The lines that open and close the list.
+    const FRAME_LINES: usize = 4;
+
+    let all = overview::lines_of_sites(steps, |step| {
+        step.changes.iter().flat_map(digest::lines).collect()
+    });
+    let free_lines = SCREEN_LINES.saturating_sub(above.lines().count() + FRAME_LINES);
+
+    let (mut list, mut listed) = (String::new(), 0);
+    for line in all.iter().take(free_lines) {
+        if above.len() + list.len() + line.len() > MAX_COMMENT_LEN {
+            break;
+        }
+        list += &format!("- {line}\n");
+        listed += 1;
+    }
+    if listed == 0 {
+        return String::new();
+    }
+
+    let mut title = "Changes to the bundle".to_owned();
+    if listed < all.len() {
+        title += &format!(": the first {listed} of {}", all.len());
+    }
+    format!("\n<details><summary>{title}</summary>\n\n{list}</details>\n")
 }
 
 /// One row for the sites with the same result, with the failures first.
@@ -106,16 +141,12 @@ fn summary(step: &Step) -> String {
 }
 
 /// What a step adds to the steps before it.
-struct Section<'a> {
+struct Section {
     title: String,
     details: String,
-    changes: Option<&'a Comparison>,
-    /// The changes that earlier sections show.
-    earlier: BTreeSet<String>,
-    text: String,
 }
 
-fn sections(steps: &[Step], limit: usize) -> Vec<Section<'_>> {
+fn sections(steps: &[Step]) -> Vec<Section> {
     let messages = Vec::from_iter(
         steps.iter().flat_map(|step| &step.diagnostics).map(|diagnostic| &diagnostic.message),
     );
@@ -123,7 +154,7 @@ fn sections(steps: &[Step], limit: usize) -> Vec<Section<'_>> {
     let mut steps = Vec::from_iter(steps);
     steps.order_by_key(|step| step.verdict != Verdict::Failed);
 
-    let (mut sections, mut shown, mut lines) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+    let (mut sections, mut lines) = (Vec::new(), BTreeSet::new());
     for step in steps {
         let mut details = Vec::from_iter(step.details.lines());
         match step.kind {
@@ -143,50 +174,26 @@ fn sections(steps: &[Step], limit: usize) -> Vec<Section<'_>> {
             }
         }
 
-        let mut section = Section {
-            title: step.title(),
-            details: details.join("\n"),
-            changes: step.changes.as_ref(),
-            earlier: shown.clone(),
-            text: String::new(),
-        };
-        section.text = section.render(limit, &mut shown);
-        sections.extend(Some(section).filter(|section| !section.text.is_empty()));
+        // Every line for `aic.accept` is needed.
+        if !step.is_of_changes() && details.len() > MAX_DETAIL_LINES {
+            details.truncate(MAX_DETAIL_LINES);
+            details.push("… the job log has the rest");
+        }
+        let details = details.join("\n");
+        if !details.trim().is_empty() {
+            sections.push(Section { title: step.title(), details });
+        }
     }
     sections
 }
 
-/// Shortens the longest sections until all fit.
-fn share(mut space: usize, sections: &mut [Section]) {
-    let mut by_length = Vec::from_iter(sections);
-    by_length.order_by_key(|section| std::cmp::Reverse(section.text.len()));
-    while let Some(section) = by_length.pop() {
-        let limit = space / (by_length.len() + 1);
-        if section.text.len() > limit {
-            section.text = section.render(limit, &mut section.earlier.clone());
-        }
-        space = space.saturating_sub(section.text.len());
-    }
-}
-
-impl Section<'_> {
-    fn render(&self, limit: usize, shown: &mut BTreeSet<String>) -> String {
+impl Section {
+    /// Takes about `limit` bytes at most.
+    fn render(&self, limit: usize) -> String {
         let head = format!("\n### {}\n\n", markup(&self.title));
-        // The rest is for the notes about omitted lines.
-        let limit = limit.saturating_sub(head.len() + 200);
-        let mut out =
-            indented(&self.details, if self.changes.is_some() { limit / 2 } else { limit });
-
-        if let Some(changes) = self.changes {
-            let left = limit.saturating_sub(out.len());
-            let text = objects(changes, left * 9 / 10, shown);
-            out += if text.len() <= left + 100 {
-                &text
-            } else {
-                "\nRun `aic diff` to see the changes.\n"
-            };
-        }
-        if out.is_empty() { out } else { head + out.trim_start_matches('\n') }
+        // The rest is for the note about omitted lines.
+        let limit = limit.saturating_sub(head.len() + 100);
+        head + &indented(&self.details, limit)
     }
 }
 

@@ -72,8 +72,12 @@ fn section(title: &str, items: String) -> String {
     if items.is_empty() { items } else { format!("\n### {title}\n\n{items}") }
 }
 
-/// Lists each line once, and names its sites unless it applies to all.
 fn list(steps: &[Step], lines_of: impl Fn(&Step) -> Vec<String>) -> String {
+    shortened(&lines_of_sites(steps, lines_of))
+}
+
+/// Has each line once, and names its sites unless it applies to all.
+pub fn lines_of_sites(steps: &[Step], lines_of: impl Fn(&Step) -> Vec<String>) -> Vec<String> {
     let sites = Vec::from_iter(steps.iter().filter(|step| step.is_of_changes()));
     let (mut lines, mut owners) = (Vec::new(), BTreeMap::<String, Vec<String>>::new());
     for step in &sites {
@@ -91,7 +95,7 @@ fn list(steps: &[Step], lines_of: impl Fn(&Step) -> Vec<String>) -> String {
             *line += &format!(" (in {})", some_of(names));
         }
     }
-    shortened(&lines)
+    lines
 }
 
 /// Lists the lines that fit, and only the first of many that differ in nothing but numbers.
@@ -140,8 +144,8 @@ pub fn rollout(steps: &[Step]) -> String {
     };
 
     format!(
-        "\n### Rollout\n\nPlan it with {}. The tag marks the commit that the cluster runs; see \
-        `aic explain operations`.{manual}\n",
+        "\n**Rollout:** plan it with {}. The tag marks the commit that the cluster runs; see \
+        `aic explain operations`.{manual} `aic diff --all` lists every change.\n",
         some_of(&commands)
     )
 }
