@@ -6,6 +6,7 @@ use std::sync::Arc;
 use ipnet::IpNet;
 
 use super::event::Event;
+use super::stored_data::is_newer_build;
 use super::world::Object;
 use crate::compare::impact::overrides::is_minor_upgrade;
 use crate::k8s::manifests::identity::ObjectId;
@@ -104,7 +105,9 @@ impl Guarantee {
                 Some(Event::Unserved)
             }
             (Self::Image(old), Some(Self::Image(new)))
-                if !is_same_image(old, new) && !is_minor_upgrade(old, new) =>
+                if !is_same_image(old, new)
+                    && !is_minor_upgrade(old, new)
+                    && !is_newer_build(old, new) =>
             {
                 Some(Event::NewImage { from: old.clone(), to: new.clone() })
             }

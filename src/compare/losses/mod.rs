@@ -32,6 +32,7 @@ mod privileges;
 mod reruns;
 mod routes;
 mod services;
+mod stored_data;
 #[cfg(not(target_arch = "wasm32"))]
 mod upgrade;
 mod volumes;

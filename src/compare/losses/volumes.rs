@@ -1,5 +1,6 @@
 //! Every PVC with its backend, size and mounts, the images that read it, and every backup.
 
+use super::stored_data::is_model_cache;
 use crate::compare::reading::{BACKUP, default_among};
 use crate::language::design::drivers::export_of_share;
 use std::collections::BTreeMap;
@@ -262,7 +263,7 @@ fn claim_of<'a>(world: &World<'a>, pods: &Pods<'a>, volume: &Value) -> Option<Cl
 
 fn add_mounts<'a>(world: &World<'a>, pods: &Pods<'a>, facts: &mut Facts) {
     let title = pods.owner.title();
-    let mut block_volume = None;
+    let (mut block_volume, mut has_cache) = (None, false);
     for container in items(&pods.spec["containers"]) {
         for mount in
             items(&container["volumeMounts"]).iter().chain(items(&container["volumeDevices"]))
@@ -273,7 +274,10 @@ fn add_mounts<'a>(world: &World<'a>, pods: &Pods<'a>, facts: &mut Facts) {
 
             // A PVC that the bundle does not declare may be a block volume.
             let modes = items(&claim.spec["accessModes"]);
-            if is_writable && !modes.iter().any(|mode| text(mode).ends_with("Many")) {
+            let is_shared = modes.iter().any(|mode| text(mode).ends_with("Many"));
+            if is_model_cache(container, mount) {
+                has_cache = true;
+            } else if is_writable && !is_shared {
                 block_volume.get_or_insert(volume.clone());
             }
 
@@ -290,7 +294,9 @@ fn add_mounts<'a>(world: &World<'a>, pods: &Pods<'a>, facts: &mut Facts) {
         }
     }
 
-    if pods.are_servers() && (block_volume.is_some() || pods.owner.kind() == "StatefulSet") {
+    // A StatefulSet can keep its data in any volume, unless it exists for the cache.
+    let is_stateful = pods.owner.kind() == "StatefulSet" && !has_cache;
+    if pods.are_servers() && (block_volume.is_some() || is_stateful) {
         add_images(pods, block_volume.as_deref(), facts);
     }
 }
