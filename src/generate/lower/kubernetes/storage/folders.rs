@@ -19,7 +19,8 @@ fn class(input: &Input, storage: &Storage, parameters: Option<StringMap>) -> Doc
         volume_binding_mode: Some(
             if is_local { "WaitForFirstConsumer" } else { "Immediate" }.into(),
         ),
-        allow_volume_expansion: Some(!is_local),
+        // Nothing enforces the size of a directory, but the API server needs this to accept one.
+        allow_volume_expansion: Some(true),
         ..Default::default()
     };
     input
@@ -62,6 +63,7 @@ pub fn k3s_class(input: &Input) -> Option<Document> {
         provisioner: "rancher.io/local-path".into(),
         reclaim_policy: Some("Retain".into()),
         volume_binding_mode: Some("WaitForFirstConsumer".into()),
+        allow_volume_expansion: Some(true),
         ..Default::default()
     };
     let document =
