@@ -42,6 +42,9 @@ mod world;
 pub(crate) use world::has_facts;
 pub(super) use world::{descendants, read as read_objects};
 
+use std::cell::LazyCell;
+
+use super::reading::releases::AddonNamespaces;
 use super::{Change, Plan, Side};
 use crate::support::base::compact::Order as _;
 use facts::Facts;
@@ -102,15 +105,17 @@ pub(super) fn between(
 }
 
 /// A namespace can have objects that no bundle knows, so its deletion is a loss even if it takes
-/// nothing that is declared.
+/// nothing that is declared. Only the contents of a built-in add-on's namespace are known.
 fn removed_namespaces(old: &World, new: &World, known: &[Lost]) -> Vec<Lost> {
+    let without_data = LazyCell::new(|| AddonNamespaces::of(old.side, old.plan).without_data);
+
     let mut losses = Vec::new();
     for namespace in old
         .all("Namespace")
         .filter(|namespace| new.get("Namespace", "", namespace.name()).is_none())
     {
         let topic = Topic::Namespace(namespace.name().into());
-        if known.iter().any(|lost| lost.topic == topic) {
+        if known.iter().any(|lost| lost.topic == topic) || without_data.contains(namespace.name()) {
             continue;
         }
 

@@ -8,6 +8,7 @@ use super::{access, limits, privileges, routes, services};
 use crate::compare::differences::subject::Setting;
 use crate::compare::impact::install_plan::added_effects;
 use crate::compare::reading::List;
+use crate::compare::reading::releases::AddonNamespaces;
 use crate::compare::{Change, ChangeKind, Comparison, Plan, Side};
 use crate::language::design::Extra;
 use crate::language::design::effects::Risk;
@@ -94,9 +95,16 @@ fn of_namespaces([old, new]: &[World; 2]) -> Vec<String> {
         LEVELS.iter().position(|known| *known == level)
     };
 
+    let of_addons = AddonNamespaces::of(new.side, new.plan).all;
+
     let mut lines = Vec::new();
     for namespace in new.all("Namespace") {
         let name = namespace.name();
+        // Only the add-on's own pods run in its new namespace.
+        if of_addons.contains(name) && old.get("Namespace", "", name).is_none() {
+            continue;
+        }
+
         let before = old.get("Namespace", "", name).map_or(Some(1), rank);
         match (before, rank(namespace)) {
             (Some(before), Some(after)) if after > before => {

@@ -1,15 +1,18 @@
 //! Reads the Helm releases of a bundle, in the same way for every installer.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
 use super::earlier;
+use crate::compare::Plan;
 use crate::compare::Side;
 use crate::generate::lower::install::inventory::{self, Entry};
 use crate::k8s::manifests::bundled::Object;
 use crate::k8s::manifests::tree::Tree;
+use crate::plan::addons::operators::{self, Operator};
 use crate::support::base::bundle_path::{BundlePath, PLAN};
+use crate::support::versions::{CERT_MANAGER, PROMETHEUS};
 
 /// The files in which Flux and Argo CD list releases.
 pub(super) const LISTS: [&str; 3] = [
@@ -131,4 +134,34 @@ fn listed(object: &Value, sources: &[Object]) -> Option<Release> {
         }
         _ => None,
     }
+}
+
+/// The namespaces that hold only built-in add-ons.
+pub(crate) struct AddonNamespaces {
+    pub all: BTreeSet<String>,
+    /// Those in which no add-on keeps volumes, their records, or a certificate authority.
+    pub without_data: BTreeSet<String>,
+}
+
+impl AddonNamespaces {
+    pub fn of(side: &Side, plan: &Plan) -> Self {
+        let (mut all, mut of_user, mut with_data) =
+            (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+        for (name, Release { namespace, .. }) in releases(side) {
+            match operators::named(&name) {
+                None => of_user.insert(namespace.clone()),
+                Some(operator) => keeps_data(operator) && with_data.insert(namespace.clone()),
+            };
+            all.insert(namespace);
+        }
+
+        all.retain(|namespace| !of_user.contains(namespace) && !plan.is_used(namespace));
+        Self { without_data: &all - &with_data, all }
+    }
+}
+
+fn keeps_data(operator: &Operator) -> bool {
+    // The PersistentVolumes of local-path have all that it knows.
+    let keeps_volumes = operator.driver.is_some_and(|driver| driver.csi != "rancher.io/local-path");
+    keeps_volumes || [PROMETHEUS.name, CERT_MANAGER.name].contains(&operator.chart.name)
 }
