@@ -1,15 +1,19 @@
-//! A quota for each queue, and an eligible node for each server.
+//! A quota for each queue, an eligible node for each server, and most of the GPU hosts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
 use super::eligibility::Needs;
-use super::facts::{Facts, Guarantee, Topic};
+use super::event::Event;
+use super::facts::{Facts, Guarantee, Lost, Topic};
 use super::world::{Object, Pods, World, entries, items, selects, text};
+use crate::compare::Plan;
 use crate::compare::impact::amount;
+use crate::language::design::Capability;
 use crate::plan::nodes::filter::NodeFilter;
 use crate::plan::nodes::resources::is_gpu;
+use crate::support::base::bundle_path::PLAN;
 
 pub fn add(world: &World, facts: &mut Facts) {
     let lenders = lenders(world);
@@ -220,4 +224,24 @@ fn has_node<'a>(world: &World<'a>, pods: &Pods<'a>) -> bool {
         return false;
     }
     world.plan.hosts.iter().any(|host| !host.maintenance && needs.are_met_by(host))
+}
+
+/// One wrong digit can remove most of a cluster. A cloud gets its machines back by the next edit.
+pub(super) fn halved_gpus(old: &Plan, new: &Plan) -> Option<Lost> {
+    let gpu_hosts = |plan: &Plan| plan.hosts.iter().filter(|host| plan.gpus(host) > 0).count();
+    let (before, after) = (gpu_hosts(old), gpu_hosts(new));
+
+    // Any cluster can retire a single host.
+    let is_halved = after * 2 <= before && before - after > 1;
+    if !is_halved || old.cluster.has(Capability::Cloud) {
+        return None;
+    }
+    Some(Lost {
+        topic: Topic::Capacity,
+        subject: "the number of GPU hosts".into(),
+        event: Event::Falls { from: before.to_string(), to: after.to_string() },
+        items: Vec::new(),
+        old: PLAN.into(),
+        new: Some(PLAN.into()),
+    })
 }

@@ -59,19 +59,23 @@ impl Server {
 pub fn loss(old: &World, new: &World) -> Option<Lost> {
     let (before, after) = (Server::of(old)?, Server::of(new)?);
     let has_copy = !before.spec["remoteWrite"].is_null();
-    if has_copy || !before.has_volume() || after.has_volume() {
+    if has_copy || !before.has_volume() {
         return None;
     }
 
+    let how = match after.class() {
+        _ if !after.has_volume() => "stays behind on its PVC, because the new pod has no volume",
+        class if class != before.class() => "cannot move to another StorageClass with its PVC",
+        _ => return None,
+    };
     let remedy = before
         .class()
         .map(|class| format!("set `metrics = true` on the storage of StorageClass `{class}`"));
-    let how = "stays behind on its PVC, because the new pod has no volume".into();
     let file = values_file(PROMETHEUS.name);
     Some(Lost {
         topic: Topic::Other,
         subject: "the history of Prometheus".into(),
-        event: Event::Changes { how, remedy },
+        event: Event::Changes { how: how.into(), remedy },
         items: before.extent(),
         old: file.as_str().into(),
         new: Some(file.as_str().into()),

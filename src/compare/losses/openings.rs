@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::facts::Facts;
 use super::world::{self, Object, World, text};
-use super::{access, limits, privileges, routes, services};
+use super::{access, limits, privileges, protections, routes, services};
 use crate::compare::differences::subject::Setting;
 use crate::compare::impact::install_plan::added_effects;
 use crate::compare::reading::List;
@@ -75,17 +75,8 @@ pub fn of_hosts(changes: &[Change]) -> Vec<String> {
 }
 
 fn of_extras([old, new]: [&Plan; 2]) -> Vec<String> {
-    let mut lines = Vec::new();
-    if old.workloads.is_empty() && old.queues.is_empty() {
-        return lines;
-    }
-
-    for &extra in Extra::ALL {
-        if extra.is_protective() && old.allows(extra) && !new.allows(extra) {
-            lines.push(format!("the extra `{extra}` is removed: {}", extra.summary()));
-        }
-    }
-    lines
+    let line = |extra: Extra| format!("the extra `{extra}` is removed: {}", extra.summary());
+    protections::removed(old, new).into_iter().map(line).collect()
 }
 
 fn of_namespaces([old, new]: &[World; 2]) -> Vec<String> {

@@ -298,13 +298,16 @@ fn add_answer(route: &str, rules: &[&Rule], is_new: bool, facts: &mut Facts) {
     facts
         .add(format!("the gateway of {route}"), Guarantee::names(entry_points), rule.route)
         .below(route);
+
+    let clients = intersection(&rule.guards.allow_lists);
+    let is_limited = rule.guards.allow_lists.iter().any(|list| !list.is_empty());
     facts
-        .add(
-            format!("the allow list of {route}"),
-            Guarantee::Clients(intersection(&rule.guards.allow_lists)),
-            rule.route,
-        )
+        .add(format!("the allow list of {route}"), Guarantee::Clients(clients), rule.route)
         .below(route);
+
+    // An open route that states `0.0.0.0/0` is deliberate, unlike a deleted line.
+    let limit = Guarantee::Has("its limit on client addresses", is_limited);
+    facts.add(format!("the protection of {route}"), limit, rule.route).below(route);
 }
 
 fn rules<'a>(world: &World<'a>) -> Vec<Rule<'a>> {
