@@ -16,6 +16,7 @@ mod local_data;
 mod losses;
 mod machines;
 mod maintenance;
+mod ordinary_edits;
 mod pool_moves;
 mod pull_requests;
 mod reasons;

@@ -106,12 +106,8 @@ fn the_comment_of_many_sites_fits() {
     write_all(&(0..19).fold(design, |text, i| text.replacen('@', &i.to_string(), 1)));
     run(project.path(), "aic review --comment c.md");
     let comment = read_to_string(project.path().join("c.md")).unwrap();
-    assert!(
-        comment.len() < 65_536 && comment.contains("### Changes to s5.aic"),
-        "{}",
-        comment.len()
-    );
-    assert!(comment.contains("do not fit"));
+    assert!(comment.len() < 65_536 && comment.contains("(in `s5.aic`)"), "{}", comment.len());
+    assert!(comment.contains("more lines; see the job log"), "{comment}");
 }
 
 /// Runs the steps and hooks of a new repository. Its archive has a stub for `aic`.

@@ -22,7 +22,8 @@ pub fn apply_comparison(comparison: &Comparison, old: &mut Contents, new: &Conte
             ChangeKind::Added { value } => value.to_string(),
             other => serde_json::to_string(other).unwrap(),
         };
-        let is_hidden = shown.contains("hidden");
+        // The files of a MachineConfig are compared in their decoded form.
+        let is_hidden = shown.contains("hidden") || shown.contains("storage.files[/");
 
         if let Some(name) = &change.object {
             let former = match &change.what {
