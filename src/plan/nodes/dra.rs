@@ -197,3 +197,21 @@ fn has_pairs(design: &Design, pool: &Pool, layout: &Layout) -> bool {
     }
     true
 }
+
+/// Whether a claim that pairs each GPU with a rail would rest on an assumed PCIe link.
+pub(crate) fn has_guessed_pairs(design: &Design, pool: &Pool) -> bool {
+    for layout in layouts(design, pool) {
+        if !claims_gpus(pool) || !has_pairs(design, pool, layout) {
+            return false;
+        }
+    }
+
+    layouts(design, pool).iter().any(|layout| {
+        let graph = DeviceGraph::new(&design.hosts[layout.hosts[0]].system);
+        let is_guess = |gpu: u16, nic: u16| {
+            graph.root(gpu) == graph.root(nic) && graph.is_assumed(&graph.route(gpu, nic))
+        };
+        let nics = Vec::from_iter(layout.rails.iter().map(|rail| rail.port.device));
+        graph.gpus().iter().any(|gpu| nics.iter().any(|nic| is_guess(*gpu, *nic)))
+    })
+}

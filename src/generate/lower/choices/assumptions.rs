@@ -17,7 +17,7 @@ use crate::language::design::{
     Vip,
 };
 use crate::plan::addons::operators::gateways::cilium_brings_api;
-use crate::plan::nodes::{clouds, resources};
+use crate::plan::nodes::{clouds, dra, resources};
 use crate::plan::objects::metrics;
 use crate::plan::topology::Address;
 use crate::plan::topology::addresses::Basis;
@@ -53,6 +53,7 @@ pub(super) fn all(c: &Compilation, artifacts: &Artifacts) -> Vec<Choice> {
         list.of_images(pool);
         list.of_kernel(pool);
         list.of_rails(pool);
+        list.of_pcie_roots(pool, artifacts);
         list.of_provided_rdma(pool);
     }
     for gateway in design.gateways.iter() {
@@ -633,6 +634,24 @@ impl Assumptions<'_> {
                     labels.join(", ")
                 ),
                 "no field; use your provider's tools",
+            );
+        }
+    }
+
+    fn of_pcie_roots(&mut self, pool: &Pool, artifacts: &Artifacts) {
+        if !dra::has_guessed_pairs(&self.c.design, pool) {
+            return;
+        }
+
+        let mut documents = artifacts.documents_under("kubernetes/").into_iter();
+        if documents.any(|(_, it)| !it.value["spec"]["spec"]["devices"]["constraints"].is_null()) {
+            self.add(
+                format!(
+                    "Each GPU of pool `{}` shares a PCIe root with a rail, or pods that claim some \
+                    GPUs stay Pending",
+                    pool.name
+                ),
+                "the `link`s of its system, which `aic import` writes",
             );
         }
     }
