@@ -14,6 +14,7 @@ pub mod materials;
 mod nccl;
 mod orders;
 mod outgrowing;
+mod partial_rails;
 mod paths;
 pub mod planning;
 mod recovery;

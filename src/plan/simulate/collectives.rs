@@ -28,8 +28,23 @@ pub fn reduces(design: &Design, pool: &Pool) -> bool {
     fabrics(design, pool).any(Fabric::reduces)
 }
 
+/// Why traffic cannot pass from one rail to another.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Separation {
+    RailOnly,
+    Subnets,
+}
+
+/// `None` if the rails of a pool reach each other.
+pub(crate) fn separation_of_rails(design: &Design, pool: &Pool) -> Option<Separation> {
+    if fabrics(design, pool).any(|fabric| fabric.topology.word() == ShapeWord::RailOnly) {
+        return Some(Separation::RailOnly);
+    }
+    has_separate_subnets(design, pool).then_some(Separation::Subnets)
+}
+
 /// Whether each rail is a subnet. Even with gateways, the switches need not route between them.
-pub(crate) fn has_separate_subnets(design: &Design, pool: &Pool) -> bool {
+fn has_separate_subnets(design: &Design, pool: &Pool) -> bool {
     let is_own = |id| {
         pool.rdma.iter().any(|rdma| rdma.fabrics.contains(id)) && design.fabrics[*id].is_ethernet()
     };
@@ -37,11 +52,6 @@ pub(crate) fn has_separate_subnets(design: &Design, pool: &Pool) -> bool {
         network.rail.is_some() && !network.has_links() && is_own(&network.fabric)
     });
     rails.count() > 1
-}
-
-/// Whether the pool uses a rail-only fabric, in which traffic cannot cross rails.
-pub fn rail_only(design: &Design, pool: &Pool) -> bool {
-    fabrics(design, pool).any(|f| f.topology.word() == ShapeWord::RailOnly)
 }
 
 /// The P_Key index of the pods' partition on a port that belongs to all partitions. It follows the
@@ -98,11 +108,8 @@ fn verbs_env(design: &Design, pool: &Pool, ports: &[RailPort]) -> Vec<Variable> 
     // Planes do not connect to each other either.
     let has_planes =
         fabrics(design, pool).any(|fabric| fabric.device_planes() > 1 || fabric.has_port_per_plane);
-    let cross = if rail_only(design, pool) || has_planes || has_separate_subnets(design, pool) {
-        "0"
-    } else {
-        "2"
-    };
+    let is_separated = has_planes || separation_of_rails(design, pool).is_some();
+    let cross = if is_separated { "0" } else { "2" };
 
     let mut env: Vec<Variable> = vec![(net.0, net.1.into()), ("NCCL_CROSS_NIC", cross.into())];
     env.extend(pkey_index(design, pool).map(|index| ("NCCL_IB_PKEY", index.to_string())));

@@ -21,7 +21,7 @@ pub static RULE: Rule = Rule {
 
 /// Explains why a variable's value conflicts with the design, or returns `None` if it is
 /// compatible.
-fn conflict_reason(name: &str, value: &str, rail_only: bool) -> Option<&'static str> {
+fn conflict_reason(name: &str, value: &str, has_separate_rails: bool) -> Option<&'static str> {
     let on = |value: &str| matches!(value, "1" | "true" | "TRUE");
     match name {
         "NCCL_IB_DISABLE" if on(value) => Some(
@@ -37,7 +37,7 @@ fn conflict_reason(name: &str, value: &str, rail_only: bool) -> Option<&'static 
         "NCCL_SHM_DISABLE" if on(value) => {
             Some("GPUs in the same host use the network if they have no peer-to-peer access")
         }
-        "NCCL_CROSS_NIC" if rail_only && value != "0" => Some(
+        "NCCL_CROSS_NIC" if has_separate_rails && value != "0" => Some(
             "the rails of this fabric are not interconnected, so cross-rail connections time out \
             (ibv_modify_qp)",
         ),
@@ -128,14 +128,15 @@ fn no_interface(program: &Program) -> Option<Diagnostic> {
 /// The environment variables that the bundle sets for the pods of a pool.
 struct DerivedEnv {
     variables: BTreeMap<&'static str, String>,
-    rail_only: bool,
+    has_separate_rails: bool,
 }
 
 impl DerivedEnv {
     fn new(cx: &Context, pool: &Pool) -> Option<Self> {
         let rails = rail_ports(cx.design, pool, *pool.hosts.first()?);
         let variables = collectives::environment(cx.design, pool, &rails).into_iter().into_map();
-        Some(Self { variables, rail_only: collectives::rail_only(cx.design, pool) })
+        let has_separate_rails = collectives::separation_of_rails(cx.design, pool).is_some();
+        Some(Self { variables, has_separate_rails })
     }
 
     fn check(
@@ -152,7 +153,7 @@ impl DerivedEnv {
             GDR_LEVEL => gpudirect_conflict(cx, pool, value)?,
             _ => match of_fabric {
                 Some(variable) => self.setting_conflict(cx, pool, variable, value)?.into(),
-                None => conflict_reason(name, value, self.rail_only)?.into(),
+                None => conflict_reason(name, value, self.has_separate_rails)?.into(),
             },
         };
 

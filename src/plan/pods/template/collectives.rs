@@ -120,7 +120,7 @@ fn omits_reasons(template: &Template) -> bool {
 }
 
 fn cross_nic_reason(design: &Design, pool: &Pool) -> &'static str {
-    if collectives::rail_only(design, pool) || collectives::has_separate_subnets(design, pool) {
+    if collectives::separation_of_rails(design, pool).is_some() {
         "The rails are not connected to each other, so traffic must stay on one rail."
     } else {
         "The rails are connected to each other above the leaf switches."
