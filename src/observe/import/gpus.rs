@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::nvlinks::Links;
 use crate::language::design::{Gpu, SystemRow};
 use crate::language::lang::stdlib;
 use crate::observe::evidence::facts;
@@ -33,6 +34,11 @@ impl Library {
 
     pub fn by_label(&self, product: &str) -> Option<&Arc<Gpu>> {
         self.gpus.iter().find(|gpu| has_name(gpu, product))
+    }
+
+    pub fn nvlinks_of(&self, model: &str) -> Option<Links> {
+        let nvlink = self.gpus.iter().find(|gpu| gpu.name == model)?.nvlink.as_ref()?;
+        Some(Links { count: nvlink.links as u32, rate: None })
     }
 
     /// Describes `count` GPUs by one row of a report.

@@ -14,6 +14,8 @@ use crate::support::base::sheet::is_total;
 /// The properties that hosts with the same `system` share.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Hardware {
+    /// The NVLinks of one GPU, by `nvidia-smi nvlink -s` or else by the library.
+    pub nvlinks: Option<super::nvlinks::Links>,
     pub threads: Option<i128>,
     /// The CPU list of each NUMA node, from `lscpu`.
     pub numa_nodes: Vec<String>,

@@ -6,6 +6,7 @@ mod draft;
 mod gpus;
 mod machine;
 mod models;
+mod nvlinks;
 mod pool;
 mod reports;
 mod system;

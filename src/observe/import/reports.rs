@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::gpus::{Gpus, Library};
 use super::machine::{Hardware, Machine, index_by_name};
+use super::nvlinks::Links;
 use crate::observe::evidence::Observed;
 use crate::observe::evidence::facts::{Fact, Gpu, Mig, Value};
 use crate::observe::evidence::topology_matrix::Matrix;
@@ -67,7 +68,18 @@ impl<'a> Reports<'a> {
     /// The second pass: fills the gaps of a host from the reports of similar hosts.
     pub fn guess_missing(&self, machines: &mut [Machine], notes: &mut Vec<String>) {
         self.share_matrices(machines, notes);
+        self.share_only_model(machines);
 
+        // The library outranks a report, in which a host can have lost links.
+        for Machine { hardware, .. } in machines {
+            let model = hardware.gpus.as_ref().and_then(|gpus| gpus.model.as_ref());
+            if let Some(model) = model {
+                hardware.nvlinks = self.library.nvlinks_of(model);
+            }
+        }
+    }
+
+    fn share_only_model(&self, machines: &mut [Machine]) {
         let mut models = BTreeMap::new();
         for report in &self.all {
             if let Value::Gpus(gpus) = &report.fact.value {
@@ -173,6 +185,7 @@ impl Report<'_> {
                 }
             }
             Value::Gpus(all) if hardware.other_gpus.is_empty() => {
+                hardware.nvlinks = hardware.nvlinks.or(Links::reported(all));
                 let mut models = by_model(all, library);
                 let gpus = hardware.gpus.get_or_insert(counted(all.len()));
                 if models.len() > 1 {

@@ -7,6 +7,7 @@ use super::cabling::Fabric;
 use super::draft::{Draft, Names, list, quoted};
 use super::gpus::Gpus;
 use super::machine::{Hardware, Machine};
+use super::nvlinks::{Links, Wiring};
 use crate::observe::evidence::topology_matrix::Matrix;
 
 /// Declares a GPU that the library does not have, and returns the name of the model.
@@ -14,7 +15,7 @@ pub fn gpu_model(
     draft: &mut Draft,
     names: &mut Names,
     gpus: &Gpus,
-    nvlinks: u32,
+    nvlinks: Option<Links>,
     notes: &mut Vec<String>,
 ) -> String {
     if let Some(model) = &gpus.model {
@@ -43,9 +44,12 @@ pub fn gpu_model(
         draft.assume("the memory size.");
         fields += ", source = \"assumed\"";
     }
-    if nvlinks > 0 {
-        draft.assume("the rate of an NVLink.");
-        fields += &format!(", nvlink {{ links = {nvlinks}, rate = 25GB/s }}");
+    if let Some(Links { count, rate }) = nvlinks {
+        if rate.is_none() {
+            draft.assume("the rate of an NVLink.");
+        }
+        let gigabytes = f64::from(rate.unwrap_or(25_000)) / 1000.0;
+        fields += &format!(", nvlink {{ links = {count}, rate = {gigabytes}GB/s }}");
     }
     draft.line(format!("gpu {name} {{ {fields} }}"));
     name
@@ -187,7 +191,7 @@ impl System<'_> {
         };
         matrix_nics(draft, matrix);
         PcieTree { matrix, numa_nodes: self.numa_nodes() }.write(draft);
-        nvlinks(draft, matrix);
+        Wiring::new(matrix, self.hardware().nvlinks).write(draft);
     }
 
     /// Writes the CPU sockets and their links. The Node's values take precedence over the matrix.
@@ -334,44 +338,6 @@ impl PcieTree<'_> {
                     devices.join(", ")
                 ),
             });
-        }
-    }
-}
-
-fn links_between(matrix: &Matrix, a: usize, b: usize) -> Option<u32> {
-    matrix.gpus[a].paths[b].strip_prefix("NV")?.parse().ok()
-}
-
-/// If all pairs of more than four GPUs have equal links, these links lead to an NVSwitch.
-fn links_to_switch(matrix: &Matrix) -> Option<u32> {
-    let gpus = Some(matrix.gpus.len()).filter(|gpus| *gpus > 4)?;
-    let links = links_between(matrix, 0, 1)?;
-    let is_uniform = (0..gpus).all(|a| (0..a).all(|b| links_between(matrix, b, a) == Some(links)));
-    is_uniform.then_some(links)
-}
-
-/// The highest number of NVLinks that one GPU uses.
-pub fn nvlinks_per_gpu(matrix: &Matrix) -> u32 {
-    let gpus = 0..matrix.gpus.len();
-    let direct = |a| gpus.clone().filter_map(|b| links_between(matrix, a, b)).sum();
-    links_to_switch(matrix).or(gpus.clone().map(direct).max()).unwrap_or(0)
-}
-
-fn nvlinks(draft: &mut Draft, matrix: &Matrix) {
-    if let Some(links) = links_to_switch(matrix) {
-        draft.line("nvswitch[1]");
-        draft.optional("nvlink", format!("link gpu -- nvswitch : nvlink {{ links = {links} }}"));
-        return;
-    }
-
-    for a in 0..matrix.gpus.len() {
-        for b in a + 1..matrix.gpus.len() {
-            if let Some(links) = links_between(matrix, a, b) {
-                draft.optional(
-                    "nvlink",
-                    format!("link gpu[{a}] -- gpu[{b}] : nvlink {{ links = {links} }}"),
-                );
-            }
         }
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::cabling::Fabric;
 use super::draft::{Draft, Names, list, quoted};
 use super::machine::{Hardware, Machine};
+use super::nvlinks::Wiring;
 use super::pool::{self, Key, Pool};
 use super::system::{self, System};
 use super::{cluster, references};
@@ -148,7 +149,7 @@ impl<'a> Writer<'a> {
             draft.line("");
 
             let matrix = hardware.matrix.and_then(|index| self.observed.matrices().nth(index));
-            let nvlinks = matrix.map_or(0, system::nvlinks_per_gpu);
+            let nvlinks = matrix.and_then(|matrix| Wiring::new(matrix, hardware.nvlinks).per_gpu());
 
             // A GPU that the library lacks is declared once, before its first system.
             let mut models = Vec::new();
