@@ -251,7 +251,7 @@ impl<'a> Log<'a> {
     fn doubt_table(&self, observed: &mut Observed, marker: &str) {
         let input = &self.input;
         if let Some(line) = self.odd_line {
-            return observed.doubt(input, line, WRONG_COLUMNS);
+            return observed.doubt_health(input, line, WRONG_COLUMNS);
         }
         let Some(largest) = self.largest() else {
             let is_interrupted = |line: &str| {
@@ -265,10 +265,14 @@ impl<'a> Log<'a> {
                 }
                 false => "the table has no rows",
             };
-            return observed.doubt(input, marker, reason);
+            return observed.doubt_health(input, marker, reason);
         };
         if !self.is_finished() || (self.extent() == Extent::Short && !input.is_shortened()) {
-            observed.doubt(input, largest.line, "the table ends before its largest message size");
+            observed.doubt_health(
+                input,
+                largest.line,
+                "the table ends before its largest message size",
+            );
         }
     }
 

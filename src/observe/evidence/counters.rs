@@ -47,7 +47,7 @@ fn add(input: &Input, observed: &mut Observed, port: Endpoint, all: &[Counter], 
                 at = counter.line;
             }
             Ok(_) => within_limit += 1,
-            Err(_) => observed.doubt(input, counter.line, "this counter is not a number"),
+            Err(_) => observed.doubt_health(input, counter.line, "this counter is not a number"),
         }
     }
 

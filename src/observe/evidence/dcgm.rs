@@ -157,12 +157,12 @@ impl<'a> Report<'a> {
             .iter()
             .find(|outcome| matches!(outcome.status, Status::Warn | Status::Unknown))
         {
-            observed.doubt(input, odd.at, "a DCGM test neither passed nor failed");
+            observed.doubt_health(input, odd.at, "a DCGM test neither passed nor failed");
         }
         if failed.is_empty()
             && let Some(line) = input.line_with(&["| Warning", "| Error"])
         {
-            observed.doubt(input, line, "DCGM passed a test with a warning");
+            observed.doubt_health(input, line, "DCGM passed a test with a warning");
         }
 
         let at = failed.first().map_or(marker, |outcome| outcome.at);
@@ -186,7 +186,11 @@ impl<'a> Report<'a> {
             }
         }
         if gpus_by_test.is_empty() {
-            observed.doubt(input, marker, "DCGM ran no hardware test; use `dcgmi diag -r 2`");
+            observed.doubt_health(
+                input,
+                marker,
+                "DCGM ran no hardware test; use `dcgmi diag -r 2`",
+            );
             return;
         }
 
@@ -250,7 +254,7 @@ pub(super) fn read(input: &Input, observed: &mut Observed) -> bool {
         return read_json(input, observed);
     };
     if !has_closing_rule(input.text) {
-        observed.doubt(input, header, "the DCGM output is truncated");
+        observed.doubt_health(input, header, "the DCGM output is truncated");
     }
     Report::of_table(input.text).record(input, observed, header);
     true

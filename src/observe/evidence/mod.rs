@@ -37,6 +37,8 @@ pub struct Observed {
     pub formats: Vec<(FileId, &'static str)>,
     /// Input that has a known format, but is truncated or not understood.
     pub errors: Vec<(Span, String)>,
+    /// The places of the `errors` that concern only health or a test, and not what a host has.
+    pub(crate) health_doubts: Vec<Span>,
     /// What tools report about hosts, links and tests.
     pub facts: Vec<Fact>,
     /// Kubernetes objects.
@@ -246,6 +248,12 @@ impl Observed {
         self.errors.push((input.span(line.trim()), reason.into()));
     }
 
+    /// Like [`Self::doubt`], for a line that an import does not use.
+    fn doubt_health(&mut self, input: &Input, line: &str, reason: &str) {
+        self.health_doubts.push(input.span(line.trim()));
+        self.doubt(input, line, reason);
+    }
+
     pub(crate) fn matrices(&self) -> impl Iterator<Item = &topology_matrix::Matrix> {
         self.facts.iter().filter_map(|fact| match &fact.value {
             Value::Matrix(matrix) => Some(matrix),
@@ -258,6 +266,7 @@ impl Observed {
     pub fn merge(mut self, other: Self) -> Self {
         self.formats.extend(other.formats);
         self.errors.extend(other.errors);
+        self.health_doubts.extend(other.health_doubts);
         self.objects.extend(other.objects);
         self.hosts.extend(other.hosts);
         self.skipped.extend(other.skipped);

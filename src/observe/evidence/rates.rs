@@ -91,10 +91,10 @@ pub(super) fn read_perftest(input: &Input, observed: &mut Observed) -> bool {
     }
 
     if let Some(line) = odd_row(input.text) {
-        observed.doubt(input, line, WRONG_COLUMNS);
+        observed.doubt_health(input, line, WRONG_COLUMNS);
     }
     let Some(row) = largest_row(input.text) else {
-        observed.doubt(input, marker, "the perftest output is truncated");
+        observed.doubt_health(input, marker, "the perftest output is truncated");
         return true;
     };
 
@@ -103,7 +103,7 @@ pub(super) fn read_perftest(input: &Input, observed: &mut Observed) -> bool {
             let device = device(input.text).unwrap_or("").into();
             observed.add(input, row.line, Value::Rdma { device, gbps });
         }
-        _ => observed.doubt(
+        _ => observed.doubt_health(
             input,
             row.line,
             "perftest needs a unit, and messages of at least 64 KiB",
@@ -162,7 +162,7 @@ fn json_sync_p99_ms(job: &Json) -> Option<f64> {
 fn add_disk(input: &Input, observed: &mut Observed, at: &str, disk: Disk) -> bool {
     match disk.read + disk.write > 0.0 {
         true => observed.add(input, at, Value::Disk(disk)),
-        false => observed.doubt(input, at, "the fio output has no bandwidth"),
+        false => observed.doubt_health(input, at, "the fio output has no bandwidth"),
     }
     true
 }
@@ -218,7 +218,7 @@ fn text_rate(input: &Input, observed: &mut Observed, start: &str) -> f64 {
     for line in input.text.lines().filter(|line| line.trim_start().starts_with(start)) {
         match summary_rate(line) {
             Some(rate) => highest = rate.max(highest),
-            None => observed.doubt(input, line, "this bandwidth is not understood"),
+            None => observed.doubt_health(input, line, "this bandwidth is not understood"),
         }
     }
     highest
@@ -235,7 +235,7 @@ fn text_sync_p99_ms(input: &Input, observed: &mut Observed) -> Option<f64> {
         let heading = table.lines().next().unwrap_or(table);
         match p99_ms(table) {
             Some(milliseconds) => all.push(milliseconds),
-            None => observed.doubt(input, heading, "the 99th percentile is missing"),
+            None => observed.doubt_health(input, heading, "the 99th percentile is missing"),
         }
     }
     all.into_iter().reduce(f64::max)

@@ -118,7 +118,7 @@ enum Reading {
 
 /// Applies a field to the GPU. Returns `None` if its value is not understood.
 fn apply(gpu: &mut Gpu, path: &str, value: &str) -> Option<Reading> {
-    let value = value.trim_end_matches(" bank(s)");
+    let value = value.trim_end_matches(" bank(s)").trim_end_matches(" group(s)");
 
     // This field can have an error value on a healthy GPU.
     if path == "addressingmode" {
@@ -259,6 +259,11 @@ fn has_slow_link(record: &[Field]) -> bool {
     (load > Some(50.0) || has_full_clocks) && matches!(generation, Some("1" | "2"))
 }
 
+const ODD_VALUE: &str = "this value of a GPU is not understood";
+
+/// The fields with a number that tells which GPU a record describes.
+const IDENTITY: [&str; 5] = ["index", "gpu", "memorytotal", "memorytotalmib", "fbmemoryusagetotal"];
+
 /// Returns the GPU, and the number of its identity and health fields that were understood.
 fn gpu(input: &Input, observed: &mut Observed, record: &[Field]) -> (Gpu, usize) {
     let mut gpu = Gpu::default();
@@ -267,7 +272,14 @@ fn gpu(input: &Input, observed: &mut Observed, record: &[Field]) -> (Gpu, usize)
         match apply(&mut gpu, &field.path, field.value) {
             Some(Reading::Judged) => judged += 1,
             Some(Reading::Ignored) => {}
-            None => observed.doubt(input, field.line, "this value of a GPU is not understood"),
+            None if IDENTITY.contains(&&*field.path) => {
+                observed.doubt(input, field.line, ODD_VALUE)
+            }
+            None => {
+                // The field exists, so this GPU lacks nothing that the others have.
+                judged += 1;
+                observed.doubt_health(input, field.line, ODD_VALUE);
+            }
         }
     }
 

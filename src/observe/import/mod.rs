@@ -49,6 +49,9 @@ pub fn import(name: &str, observed: &Observed, sources: &SourceMap) -> Result<Im
 
     let library = Library::load();
     let mut notes = Vec::new();
+    for (at, doubt) in &observed.errors {
+        notes.push(format!("{}: {doubt}; the design does not need it", sources.location(*at)));
+    }
 
     // The first pass collects the facts of all inputs, so that no guess can replace one.
     let mut machines = machine::machines(observed, &library, &mut notes);
@@ -74,9 +77,10 @@ pub fn import(name: &str, observed: &Observed, sources: &SourceMap) -> Result<Im
     Ok(Imported { files, assumptions, notes, compilation })
 }
 
-/// The first read error, incomplete Node or invalid capacity in the input, with its location.
+/// The first doubt about what a host has, incomplete Node or invalid capacity, with its location.
 fn input_error(observed: &Observed) -> Option<(Span, String)> {
-    if let Some(error) = observed.errors.first() {
+    if let Some(error) = observed.errors.iter().find(|(at, _)| !observed.health_doubts.contains(at))
+    {
         return Some(error.clone());
     }
 
