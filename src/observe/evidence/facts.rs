@@ -155,6 +155,8 @@ pub struct Port {
     pub state: String,
     pub gbps: Option<f64>,
     pub firmware: String,
+    /// The number of the card's chip, such as `4129`. Empty if the output lacks it.
+    pub(crate) chip: String,
     pub guid: Option<u64>,
     pub(crate) is_ethernet: Option<bool>,
 }

@@ -113,8 +113,10 @@ fn state(text: &str) -> String {
 fn rdma_port<'a>(card: &'a str, number: &str, state_text: Option<&'a str>) -> Listed<'a> {
     let device = card.trim_start().split(['\'', '\n']).next().unwrap_or("").trim();
     let firmware = field(card, "Firmware version").or(field(card, "fw_ver"));
+    let chip = field(card, "CA type").or(field(card, "vendor_part_id"));
     let mut port = Port {
         name: format!("{device}/P{number}"),
+        chip: chip.unwrap_or("").trim_start_matches("MT").into(),
         state: state(state_text.unwrap_or("")),
         firmware: firmware.unwrap_or("").into(),
         guid: field(card, "Node GUID").or(field(card, "node_guid")).and_then(guid),
@@ -231,6 +233,8 @@ fn of_sysfs(text: &str) -> Vec<Listed<'_>> {
             }
             "speed" => port.gbps = number(value).map(|mbps| mbps / 1000.0),
             "ports/1/rate" => port.gbps = number(value),
+            // Other vendors' drivers print a description here.
+            "hca_type" => port.chip = value.trim().strip_prefix("MT").unwrap_or("").into(),
             "fw_ver" => port.firmware = value.trim().into(),
             "node_guid" => port.guid = guid(value.trim()),
             _ => {}

@@ -262,7 +262,7 @@ fn memory_problem(system: &System, bytes: f64) -> Option<Problem<'static>> {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Software<'a> {
     GpuDriver,
-    NicFirmware { card: &'a str },
+    NicFirmware { card: &'a str, chip: &'a str },
 }
 
 /// The hosts that have each version, and where they report it.
@@ -272,9 +272,10 @@ fn version_in(fact: &Fact) -> Option<(Software<'_>, &str)> {
     match &fact.value {
         Value::Gpus(gpus) => Some((Software::GpuDriver, &gpus.first()?.driver)),
         Value::Port(port) => {
-            // The first part of a firmware version identifies the card.
+            // The first part of a firmware version identifies most cards, but ConnectX-9 and
+            // BlueField-4 share theirs.
             let card = port.firmware.split('.').next()?;
-            Some((Software::NicFirmware { card }, &port.firmware))
+            Some((Software::NicFirmware { card, chip: &port.chip }, &port.firmware))
         }
         _ => None,
     }

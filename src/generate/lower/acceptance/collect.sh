@@ -30,7 +30,7 @@ if ${root:+chroot "$root"} nvidia-smi nvlink --status 2>/dev/null | grep -q .; t
   section nvidia-smi nvlink --errorcounters
 fi
 section grep -sH . /sys/class/net/*/operstate /sys/class/net/*/speed /sys/class/infiniband/*/fw_ver \
-  /sys/class/infiniband/*/node_guid /sys/class/infiniband/*/ports/1/state /sys/class/infiniband/*/ports/1/rate \
+  /sys/class/infiniband/*/hca_type /sys/class/infiniband/*/node_guid /sys/class/infiniband/*/ports/1/state /sys/class/infiniband/*/ports/1/rate \
   /sys/class/infiniband/*/ports/1/counters/link_* /sys/class/infiniband/*/ports/1/counters/*error*
 section lldpctl -f json0
 section ip -j addr
