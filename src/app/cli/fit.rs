@@ -150,7 +150,15 @@ fn print(arguments: &Arguments, lang: &Lang, c: Option<&Compilation>) -> Result<
     if let Some(reason) = model.doubt().or(missing)
         && !model.has_only_size()
     {
-        return Err(format!("{} was not checked, because {reason}", model.hub));
+        // The index gives the size of the weights, whatever their architecture is.
+        let next_step = match model.doubt() {
+            Some(_) => {
+                "; to check the weights alone, pass a directory that also has the checkpoint's \
+                `model.safetensors.index.json`"
+            }
+            None => "",
+        };
+        return Err(format!("{} was not checked, because {reason}{next_step}", model.hub));
     }
     if arguments.context > Some(model.context) {
         eprintln!("note: a context above {} tokens needs RoPE scaling", model.context);
