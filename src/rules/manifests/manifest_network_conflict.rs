@@ -22,7 +22,7 @@ pub static RULE: Rule = Rule {
     check: Plain(check),
     checks: CHECKS,
     in_design: By(&addresses::address_conflict::RULE),
-    on_manifests: &[Competes],
+    on_manifests: &[Competes, Standalone],
     ..rule!("manifest-network-conflict")
 };
 
@@ -181,6 +181,11 @@ fn range_in_use(
     range: Range,
     except: &[Range],
 ) -> Option<Diagnostic> {
+    // Without a design, the ranges of the cluster are only defaults.
+    if !cx.has_design() {
+        return None;
+    }
+
     let holder = ClaimedRange { range, except }.conflict(cx)?;
     Some(
         ADDRESS_RANGE_IN_USE

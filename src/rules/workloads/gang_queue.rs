@@ -10,7 +10,7 @@ use crate::plan::nodes::queues::requests::Request;
 use crate::rules::manifest_query::{ManifestPods, has_stages};
 use crate::rules::programs::{gpus, is_gpu};
 use crate::rules::queues::guaranteed_gpus;
-use crate::rules::{Check::Plain, Context, Rule};
+use crate::rules::{Check::Plain, Context, OnManifests::Standalone, Rule};
 use crate::support::base::names::{count_of, grouped};
 use crate::support::base::{Diagnostic, Report, Severity, Span};
 
@@ -19,6 +19,7 @@ pub static RULE: Rule = Rule {
     severity: Severity::Error,
     summary: "gang needs more resources than its queue allows",
     check: Plain(check),
+    on_manifests: &[Standalone],
     ..rule!("gang-queue")
 };
 
@@ -134,7 +135,7 @@ fn never_admitted(
 fn check_manifest(cx: &Context, groups: &[ManifestPods]) -> Option<Diagnostic> {
     let group = groups.iter().max_by_key(|role| role.gpus())?;
     let (queue, max) = limit(cx, group)?;
-    if super::exceeds_cluster(cx, &RULE, groups).is_some() {
+    if cx.has_design() && super::exceeds_cluster(cx, &RULE, groups).is_some() {
         return None;
     }
 
