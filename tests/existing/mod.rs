@@ -4,6 +4,7 @@ mod evidence;
 mod exported;
 pub mod import;
 pub mod inventories;
+mod own_outputs;
 mod partial_evidence;
 mod rails;
 mod readers;
