@@ -18,6 +18,7 @@ mod serving_speed;
 mod side_commands;
 mod sizing;
 mod skipped;
+mod stated_defaults;
 mod template_sizes;
 mod test_files;
 mod topo;

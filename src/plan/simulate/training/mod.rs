@@ -51,14 +51,20 @@ impl<'a> Step<'a> {
 
         let gpus = workload.nodes.saturating_mul(workload.gpus);
         let replicas = Parallel { tensor: 1, pipeline: 1, data: gpus, context: 1, expert: 1 };
-        let parallel = workload.parallel().cloned().unwrap_or(replicas);
+        let mut parallel = workload.parallel().cloned().unwrap_or(replicas);
+        let per_sequence = Parallel { data: 1, ..parallel }.dense().max(1);
+
+        // Expert ranks hold different tokens too, whether or not the stated `data` counts them.
+        if parallel.expert > 1 && parallel.fits(gpus) {
+            parallel.data = gpus / per_sequence;
+        }
+
         let job = Job {
             gpus_per_pod: workload.gpus,
             uses_rdma: workload.rdma,
             place: Some(&workload.place),
         };
         let ranks = Ranks::new(design, topology, pool, pool.hosts[0], job)?;
-        let per_sequence = Parallel { data: 1, ..parallel }.dense().max(1);
         let batch = model.sequence.map(|length| Batch {
             sequences: model.tokens.unsigned_abs().div_ceil(length.unsigned_abs().max(1)),
             ranks: (gpus / per_sequence).unsigned_abs().max(1),
