@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::WINDOW;
-use super::trials::{Key, Stop, Trials};
+use super::trials::{Class, Key, Stop, Trials};
 
 /// Every value of another parameter up to this is tried. Above it, the steps grow.
 const DENSE: i64 = 16;
@@ -98,6 +98,9 @@ impl Search<'_, '_> {
         if unchanged.is_empty() {
             return Ok(relevant);
         }
+
+        // An assertion can multiply the parameters, so that they matter at other first values.
+        unchanged.retain(|key| key.class != Class::Need);
         self.final_obstacles.extend(unchanged);
         Ok(BTreeSet::new())
     }
