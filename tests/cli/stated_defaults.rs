@@ -37,3 +37,15 @@ fn a_need_that_no_value_meets_at_zero_does_not_end_the_search() {
     let (_, out, errors) = aic(dir.path(), &["capacity", "--minimize", "hosts", "streams"]);
     assert!(out.contains("--set hosts=2 --set streams=300"), "{out}{errors}");
 }
+
+#[test]
+fn the_links_per_host_count_every_plane() {
+    let design = r#"use std
+        cluster c { kubernetes = "1.36" }
+        host tray[2] : gb300_tray
+        fabric compute : roce { attach = tray.rail, leaf = sn5610, planes = 2, congestion {} }"#;
+    let dir = directory(&[("cluster.aic", design)]);
+    let (_, out, errors) = aic(dir.path(), &["build", "-o", "out"]);
+    let page = std::fs::read_to_string(dir.path().join("out/README.md")).expect(&(out + &errors));
+    assert!(page.contains("8 × 400G"), "{page}");
+}

@@ -55,7 +55,9 @@ pub(crate) fn all(c: &Compilation) -> Vec<FabricView<'_>> {
         let (mut pools, mut ports) = (BTreeSet::new(), BTreeSet::new());
         for host in design.hosts.ids() {
             // Every host has one management port, also if its model does not list it.
-            let count = topology.ports_of_host(id, host).len().max(fabric.management.into());
+            let ports_on_fabric =
+                topology.ports_of_host(id, host).len().max(fabric.management.into());
+            let count = ports_on_fabric * fabric.links_per_port().max(1) as usize;
             if count > 0 {
                 ports.insert(count);
                 pools.extend(c.nodes.pool_of_host[host]);
