@@ -61,8 +61,7 @@ fn default_route(cx: &Context, host: HostId) -> Option<Diagnostic> {
                     .at
                     .edit("gateway", chosen.gateway?.to_string())
                     .noting("if that router exists"),
-            )
-            .note("the locked cluster keeps its route until it uses `defaults 6`"),
+            ),
     )
 }
 

@@ -301,7 +301,7 @@ impl Assumptions<'_> {
         {
             self.add(
                 "No chart needs the ingress controller of RKE2, which is turned off",
-                "a gateway with `controller = ingress`, and `defaults 6`",
+                "a gateway with `controller = ingress`",
             );
         }
         if design.node_network().is_some_and(|id| design.networks[id].gateway.is_none()) {

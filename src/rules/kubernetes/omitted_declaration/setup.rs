@@ -15,7 +15,7 @@ use crate::rules::Context;
 use crate::support::base::names::matches;
 use crate::support::base::{Diagnostic, Report};
 
-const USE_BASELINE: &str = "use `defaults 6` and the Pod Security level `baseline`";
+const USE_BASELINE: &str = "use the Pod Security level `baseline`";
 
 pub(super) fn check(cx: &Context, report: &mut Report) {
     report.extend(pod_network(cx));
@@ -101,7 +101,7 @@ fn rail_router(cx: &Context) -> Option<Diagnostic> {
         super::UNROUTED_RAIL_GATEWAY,
         rail.at.set("gateway")?,
         "the pods get no route through the `gateway` of a rail",
-        "remove the field; it needs `defaults 6`, Ethernet, nv-ipam or Whereabouts, and no DRA",
+        "remove the field; it needs Ethernet, nv-ipam or Whereabouts, and no DRA",
     )
 }
 
@@ -257,7 +257,7 @@ fn lossless_storage(cx: &Context, storage: &Storage) -> Option<Diagnostic> {
         storage.name, fabric.name
     );
     let help = "for NVIDIA NICs, declare a `roce` fabric with `congestion {}`, which needs \
-        `defaults 6` and the playbook; otherwise, configure the ports yourself or mount over TCP";
+        the playbook; otherwise, configure the ports yourself or mount over TCP";
     let at =
         storage.at.field(if storage.word() == StorageWord::Lustre { "server" } else { "options" });
     omitted(super::LOSSY_STORAGE_PORTS, at, message, help)
