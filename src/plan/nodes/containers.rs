@@ -2,7 +2,6 @@
 //! operator adds.
 
 use crate::k8s::manifests::pods::{Amounts, quantity};
-use crate::k8s::manifests::tree::Tree as _;
 use crate::k8s::manifests::yaml::Node;
 use crate::k8s::manifests::{Object, Pods};
 use crate::language::design::GENERATED;

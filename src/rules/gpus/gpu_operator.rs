@@ -1,6 +1,6 @@
 use crate::language::design::Component;
 use crate::language::design::PoolRole;
-use crate::language::design::{GpuVendor, Pool, PoolGpu, Word as _};
+use crate::language::design::{GpuVendor, Pool, PoolGpu};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 use crate::support::base::version::Version;
 use crate::support::base::{Diagnostic, Report, Severity};

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::generate::Compilation;
 use crate::k8s::manifests::templates;
-use crate::k8s::manifests::tree::{At as _, Tree as _};
+use crate::k8s::manifests::tree::At as _;
 use crate::k8s::openapi::{Fault, table};
 use crate::language::design::Patch;
 use crate::plan::objects::merge;
