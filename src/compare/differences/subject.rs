@@ -30,6 +30,8 @@ pub(crate) enum Setting {
     PoolOs(String),
     /// What the playbook does to the hosts of a pool.
     InstallPlan(String),
+    /// The releases of containerd and runc.
+    Runtime,
     Gitops,
     /// The name with which the design marks its objects.
     Mark,
@@ -57,6 +59,7 @@ impl fmt::Display for Setting {
             Self::Os => f.write_str("Cluster os"),
             Self::PoolOs(pool) => write!(f, "Operating system of pool {pool}"),
             Self::InstallPlan(pool) => write!(f, "Install plan of pool {pool}"),
+            Self::Runtime => f.write_str("Container runtime"),
             Self::Gitops => f.write_str("Cluster gitops"),
             Self::Mark => f.write_str("Cluster owner"),
             Self::Layout => f.write_str("Cluster gitops layout"),
@@ -92,6 +95,7 @@ impl Subject {
 
         Some(match setting {
             Setting::Holders(_) | Setting::PoolOs(_) | Setting::InstallPlan(_) => "Hosts",
+            Setting::Runtime => "Runtime",
             Setting::Machine(_) => "Machine",
             Setting::Allocation(_) => "GPU",
             Setting::Release(_) => "Release",

@@ -28,6 +28,7 @@ mod release_risks;
 pub(super) mod releases;
 #[cfg(not(target_arch = "wasm32"))]
 mod remedies;
+mod runtime;
 pub(super) mod scope;
 pub(super) mod storage;
 pub(super) mod versions;

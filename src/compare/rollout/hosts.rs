@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::effect::{Effect, Rank};
 use super::stages::{Stage, stops_pods};
 use super::{Action, HOSTS_PER_PLAY, Rollout, Task, names, select};
+use crate::compare::differences::subject::Setting;
 use crate::compare::reading::plan::Host;
 use crate::compare::{Change, ChangeKind, Impact};
 use crate::generate::lower::provision::{self, Role, Step};
@@ -39,6 +40,11 @@ fn settings<'s>(steps: &'s [Step], pool: &str, is_server: bool) -> BTreeSet<[&'s
     steps.iter().filter(applies).flat_map(words).collect()
 }
 
+/// A step of the playbook applies this change on all hosts, without a file.
+fn is_of_runtime(change: &Change) -> bool {
+    change.setting() == Some(&Setting::Runtime)
+}
+
 impl<'a> Rollout<'a> {
     /// Runs site.yml, which checks etcd and the storage before it stops a host.
     pub(super) fn configure(&self, hosts: &[&Host], options: &str) -> Action {
@@ -69,6 +75,10 @@ impl<'a> Rollout<'a> {
 
     /// The staying hosts that get a changed file.
     fn receivers(&self, change: &Change) -> Vec<&'a Host> {
+        if is_of_runtime(change) {
+            return self.staying.clone();
+        }
+
         let only_host = change.subject.host();
         let pool = change.path().pool();
         let files = &self.comparison.install.files;
@@ -270,6 +280,7 @@ impl<'a> Rollout<'a> {
         let mut files = BTreeSet::new();
         for change in changes {
             let is_installed = change.file.ends_with("/packages.sh")
+                || is_of_runtime(change)
                 || self.comparison.install.files.iter().any(|file| file.source == change.file);
             if change.what != ChangeKind::Removed && !is_installed {
                 files.insert(change.file.clone());

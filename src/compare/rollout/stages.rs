@@ -94,6 +94,7 @@ impl Stage {
         Some(match setting {
             // Later steps move etcd members and replicas.
             Setting::Holders(_) | Setting::InstallPlan(_) => return None,
+            Setting::Runtime => Self::Hosts,
             Setting::Allocation(_) => Self::Allocation,
             Setting::Disks(_) => Self::Disks,
             Setting::Machine(_) => Self::Machine,

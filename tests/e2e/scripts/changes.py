@@ -25,7 +25,7 @@ HARMLESS = [
     r"ufw (status|show) |firewall-cmd( --permanent| --zone=\S+)* --list-\S+$|semanage fcontext --list ",
     r"ip (-6 |-oneline )?(route|address|neighbor) show |netplan generate --root-dir /tmp/|setpci -s \S+ [^= ]+$",
     r"wipefs (-n|--no-act) |blockdev --getsize64 |udevadm (info|settle)|dd if=\S+ iflag=nocache count=0 status=none$",
-    r"(kubelet|k3s|rke2|exe) --version$|kubeadm (version|config images list|certs check-expiration) ",
+    r"(kubelet|k3s|rke2|exe|containerd|runc) --version$|kubeadm (version|config images list|certs check-expiration) ",
     # These commands change the cluster or the backup's target, and not the host.
     r"(k3s )?kubectl |(kubeadm|k3s|rke2) token create|rclone ",
 ]

@@ -46,6 +46,7 @@ STATES = {
     r"aic-host kernel-args": "put /var/lib/aic/kernel-args old",
     r"aic-host etcd-disk \S+ (\d+)\d{9}$": "insert nvme1 {1}",
     r"aic-kubeadm services": "put /etc/containerd/config.toml",
+    r"aic-kubeadm upgrade-runtime": s.BUNDLES_RUNTIME + "sed -i 's/^[0-9]/0/' /var/lib/aic/installed-*",
     r"aic-kubeadm logins": s.CORRECTED_IMPORTS,
     r"aic-kubeadm handler": "provide containerd; put /etc/containerd/config.toml '[runtimes.nvidia]'",
     r" certificates": "mark expiring",

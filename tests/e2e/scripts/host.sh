@@ -170,7 +170,13 @@ case $program in
   getenforce) if is permissive; then echo Permissive; else echo Enforcing; fi ;;
   selinuxenabled) ! is no-selinux ;;
   setenforce) mark permissive ;;
-  containerd) if [ "$2" = dump ]; then cat /etc/containerd/config.toml; else printf 'SystemdCgroup = false\nsandbox = ""\n'; fi ;;
+  containerd)
+    case $last in
+      --version) echo 'containerd github.com/containerd/containerd/v2 v2.3.4 0123abc' ;;
+      dump) cat /etc/containerd/config.toml ;;
+      *) printf 'SystemdCgroup = false\nsandbox = ""\n' ;;
+    esac ;;
+  runc) printf 'runc version 1.4.3\nspec: 1.3.0\n' ;;
   kubelet) echo "Kubernetes $(release "$0")" ;;
   exe) cat /world/running ;;
   k3s-installer) echo "k3s version $INSTALL_K3S_VERSION" >/world/release-k3s && mark unit-k3s ;;

@@ -233,6 +233,14 @@ put /var/lib/aic/loading-logins
 WITH_CGROUPS = """provide containerd; put /etc/containerd/config.toml 'version = 2
 [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]\\nSystemdCgroup = true'
 """
+RUNTIME = """provide containerd; cp /mocks/shim.sh /usr/local/sbin/runc; put /etc/containerd/config.toml
+mark active-containerd
+"""
+BUNDLES_RUNTIME = f"""{RUNTIME}sum=$(sha256sum </mocks/shim.sh | cut -d ' ' -f 1)
+put /var/lib/aic/installed-containerd "2.3.4 $sum"; put /var/lib/aic/installed-runc "1.4.3 $sum"
+"""
+# The owner has replaced both programs after their installation.
+OWNERS_RUNTIME = RUNTIME + "for name in containerd runc; do put /var/lib/aic/installed-$name '1.0.0 other'; done\n"
 ETCD_DATA = "put /var/lib/etcd/member/snap/db; put /etc/kubernetes/aic/init.yaml 'clusterName: lab'\n"
 SNAPSHOT_ARCHIVE = """cd /tmp/from; echo data | openssl dgst -sha256 -binary >>snapshot; tar -cf ../etcd.tar *
 """
@@ -241,6 +249,17 @@ KUBEADM = [
     checked(
         "aic-kubeadm services 2.0 1.0", "put /etc/containerd/config.toml; put /etc/selinux/config SELINUX=enforcing"
     ),
+    checked(
+        "aic-kubeadm upgrade-runtime 2.3.10 1.4.10",
+        BUNDLES_RUNTIME,
+        result="cd /var/lib/aic; grep ^2.3.10 installed-containerd; grep ^1.4.10 installed-runc",
+    ),
+    Scenario(
+        "aic-kubeadm upgrade-runtime 2.3.10 1.4.10",
+        OWNERS_RUNTIME,
+        invariant="cmp /mocks/shim.sh /usr/local/sbin/runc; ! grep 2.3.10 /var/lib/aic/installed-containerd",
+    ),
+    Scenario("aic-kubeadm runtime-report 2.3.10 1.4.10", OWNERS_RUNTIME),
     Scenario("aic-kubeadm toolkit-config", WITH_CGROUPS),
     checked("aic-kubeadm logins", CORRECTED_IMPORTS),
     checked("aic-kubeadm handler", WITH_HANDLER),

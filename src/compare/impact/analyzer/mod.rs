@@ -22,7 +22,7 @@ use super::disks;
 use super::manifest_releases::Paths;
 use super::scope;
 use super::{Fact, UNKNOWN, When, gitops, gpu_values, overrides, versions};
-use super::{host_networks, node_labels};
+use super::{host_networks, node_labels, runtime};
 use crate::compare::differences::fields::{self, Field, Path, Step};
 use crate::compare::differences::files::{self, Difference, File};
 use crate::compare::differences::objects::{self, Document, kind_of};
@@ -74,6 +74,7 @@ pub(crate) fn changes(
     let [old_install, new_install] = [old, new].map(|side| side.install_plan());
     let (old_install, new_install) = (old_install?, new_install?);
     let kept_files = old_install.files_left_by(&new_install);
+    analyzer.runtime(runtime::raised(&old_install, &new_install));
     let (old_os, new_os) = (old_install.os, new_install.os);
 
     let [from, to] = [&before.cluster, &after.cluster];
@@ -300,6 +301,13 @@ impl ImpactAnalyzer<'_> {
             self.add(subject, ChangeKind::Fields { renamed_from: None, fields: pool.fields }, None);
         }
         Ok(())
+    }
+
+    fn runtime(&mut self, fields: Vec<Field>) {
+        if !fields.is_empty() {
+            let kind = ChangeKind::Fields { renamed_from: None, fields };
+            self.add(Changed::setting(Setting::Runtime), kind, Some(runtime::UPGRADE));
+        }
     }
 
     fn pool_moves(&mut self) {

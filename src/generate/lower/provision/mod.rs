@@ -33,6 +33,9 @@ pub(crate) const PATH: &str = "hosts/install-plan.json";
 /// The script that checks and changes the nodes of a running cluster.
 pub(super) const OPERATE: &str = "install/operate.sh";
 
+/// The step that upgrades containerd and runc.
+pub(crate) const UPGRADE_RUNTIME: &str = "upgrade-runtime";
+
 /// How to install and upgrade the nodes of a kubeadm, k3s or RKE2 cluster.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]

@@ -7,7 +7,7 @@ use crate::generate::lower::control_plane::{Files, etcd};
 use crate::generate::lower::provision::InstallPlan;
 use crate::generate::lower::provision::Role::{First, Server, Worker};
 use crate::generate::lower::provision::{
-    ALL, Builder, Disruption, Download, JOINING, Phase, SERVERS, Step,
+    ALL, Builder, Disruption, Download, JOINING, Phase, SERVERS, Step, UPGRADE_RUNTIME,
 };
 use crate::generate::lower::{Artifacts, hosts};
 use crate::language::design::effects;
@@ -33,6 +33,10 @@ pub(super) fn plan(c: &Compilation, artifacts: &mut Artifacts) -> InstallPlan {
     let run = format!("aic-kubeadm binaries {release} kubeadm kubelet kubectl");
     builder.step(Step::new(effects::KUBERNETES, "binaries", "Install Kubernetes", run).checked());
     builder.pool_step(|pool| Some(services(&c.design, pool)));
+    // Flatcar's image has its own containerd.
+    if builder.plan.has_playbooks {
+        builder.step(upgrade_runtime());
+    }
     builder.pool_step(|pool| toolkit_config(&c.design, pool));
     builder.control_plane("var-lib-etcd.mount");
 
@@ -68,6 +72,15 @@ fn services(design: &Design, pool: &Pool) -> Step {
         return step.also(effects::SELINUX_PERMISSIVE).checked();
     }
     step.checked()
+}
+
+/// Preflight and `aic diff` read the releases from the command.
+fn upgrade_runtime() -> Step {
+    let title = "Upgrade the containerd and runc of an earlier bundle";
+    let run = format!("aic-kubeadm {UPGRADE_RUNTIME} {CONTAINERD} {RUNC}");
+    Step::new(effects::KUBERNETES, UPGRADE_RUNTIME, title, run)
+        .checked()
+        .disrupts(Disruption::Drain)
 }
 
 /// Preflight looks for a step of this name.

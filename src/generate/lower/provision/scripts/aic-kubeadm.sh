@@ -118,10 +118,99 @@ do_binaries() {
 
 # containerd and the kubelet
 
+# The file $state/installed-PROGRAM has the release and the checksum of a program that this script has
+# installed. It is empty while the installation is unfinished.
+
+# Sets $path to the place of the bundle's containerd or runc, and $record to its file in $state.
+find_paths() {
+  record=$state/installed-$1 path=/usr/local/bin/$1
+  [ "$1" != runc ] || path=/usr/local/sbin/runc
+}
+
+begin_record() { : >"$state/installed-$1"; }
+
+# finish_record PROGRAM RELEASE
+finish_record() {
+  find_paths "$1"
+  sum=$(sha256sum "$path")
+  write_file "$record" <<END
+$2 ${sum%% *}
+END
+}
+
+is_unfinished() { [ -e "$state/installed-$1" ] && [ ! -s "$state/installed-$1" ]; }
+
+# Bundles before 0.13 kept no record, and always installed containerd 2.3.4 and runc 1.4.3. Such a file
+# is theirs if it was created between their first download and their last. A file system without
+# creation times prints 0, so its programs count as the owner's.
+is_from_earlier_bundle() {
+  case "$1 $found" in
+    'containerd 2.3.4' | 'runc 1.4.3') ;;
+    *) return 1 ;;
+  esac
+  [ -d $state/downloads ] && [ ! -L "$path" ] || return 1
+
+  created=$(stat -c %W "$path") || exit
+  period=$(stat -c '%W %Y' $state/downloads) || exit
+  [ "${period% *}" -gt 0 ] && [ "$created" -ge "${period% *}" ] && [ "$created" -le "${period#* }" ]
+}
+
+# find_origin PROGRAM: sets $origin to bundle, owner, unfinished or absent, and $found to the release.
+find_origin() {
+  find_paths "$1"
+  found='' origin=unfinished
+  ! is_unfinished "$1" || return 0
+  origin=absent
+  program=$(command -v "$1") || return 0
+
+  # /usr/local/sbin can be a link to /usr/local/bin.
+  # shellcheck disable=SC3013 # dash, bash and BusyBox have -ef.
+  if [ "$program" -ef "$path" ]; then is_in_place=true; else is_in_place=false; fi
+  if $is_in_place && [ -e "$record" ]; then
+    read -r found recorded <"$record" || fail "cannot read $record"
+    sum=$(sha256sum "$path") || exit
+    origin=bundle
+    [ "${sum%% *}" != "$recorded" ] || return 0
+  fi
+
+  # Both programs print their release as the third word.
+  version=$("$1" --version) || exit
+  read -r _ _ found _ <<END
+$version
+END
+  found=${found#v}
+  origin=owner
+  if $is_in_place && [ ! -e "$record" ] && is_from_earlier_bundle "$1"; then
+    origin=bundle
+  fi
+}
+
+# is_older RELEASE OTHER: ignores the suffix of a package, as in 1.7.24~ds1.
+is_older() {
+  ask 1 awk -v found="$1" -v wanted="$2" 'BEGIN {
+    split(found, a, "."); split(wanted, b, ".")
+    for (i = 1; i <= 3; i++) if (a[i] + 0 != b[i] + 0) exit !(a[i] + 0 < b[i] + 0)
+    exit 1
+  }'
+}
+
+# needs_upgrade PROGRAM RELEASE: an earlier bundle does not take a program back to its older release.
+needs_upgrade() {
+  find_origin "$1"
+  case $origin in
+    unfinished) return 0 ;;
+    bundle) is_older "$found" "$2" ;;
+    *) return 1 ;;
+  esac
+}
+
 install_runc() {
   url=${AIC_RUNC_URL:-https://github.com/opencontainers/runc/releases/download}/v$1
   download "$url/runc.$arch" "$url/runc.sha256sum"
+
+  begin_record runc
   install_download /usr/local/sbin/runc
+  finish_record runc "$1"
 }
 
 # The marker makes the next run repeat an extraction that has left only some of the programs.
@@ -131,7 +220,9 @@ install_containerd() {
   download "$url" "$url.sha256sum"
 
   touch $state/unpacking
+  begin_record containerd
   tar -C /usr/local -xzf "$file"
+  finish_record containerd "$1"
   rm "$file" $state/unpacking
 }
 
@@ -284,7 +375,9 @@ do_services() {
   mkdir -p $state
   touch $state/configuring-services
 
-  has runc || install_runc "$2"
+  if ! has runc || is_unfinished runc; then
+    install_runc "$2"
+  fi
   if unit_is containerd LoadState not-found; then
     if ! has containerd || [ -e $state/unpacking ]; then
       install_containerd "$1"
@@ -303,6 +396,49 @@ do_services() {
 
   unit_is containerd ActiveState active || fail 'containerd does not run; see journalctl -u containerd'
   rm $state/configuring-services
+}
+
+check_upgrade_runtime() {
+  [ ! -e $state/upgrading-runtime ] && ! needs_upgrade containerd "$1" && ! needs_upgrade runc "$2"
+}
+
+# upgrade-runtime CONTAINERD RUNC: replaces only the programs that `services` has installed. Drain the node first.
+do_upgrade_runtime() {
+  find_architecture
+  mkdir -p $state
+  touch $state/upgrading-runtime
+
+  if needs_upgrade runc "$2"; then
+    install_runc "$2"
+  fi
+  if needs_upgrade containerd "$1" || [ -e $state/unpacking ]; then
+    install_containerd "$1"
+  fi
+
+  # The old process keeps running if the new program could not start.
+  containerd config dump >/dev/null || fail 'containerd cannot read its configuration; correct /etc/containerd/config.toml'
+  systemctl restart containerd
+  unit_is containerd ActiveState active || fail 'containerd does not run; see journalctl -u containerd'
+  rm $state/upgrading-runtime
+}
+
+# report_program PROGRAM RELEASE
+report_program() {
+  find_origin "$1"
+  case $origin in
+    bundle | owner) is_older "$found" "$2" || return 0 ;;
+  esac
+  case $origin in
+    bundle) echo "upgrades $1 from $found to $2" ;;
+    unfinished) echo "finishes the installation of $1 $2" ;;
+    owner) echo "keeps the host's own $1 $found, which is older than the bundle's $2; upgrade $program yourself" ;;
+  esac
+}
+
+# runtime-report CONTAINERD RUNC: changes nothing. Preflight shows its lines.
+do_runtime_report() {
+  report_program containerd "$1"
+  report_program runc "$2"
 }
 
 # A preinstalled containerd keeps its own configuration.

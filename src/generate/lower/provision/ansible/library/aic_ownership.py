@@ -32,6 +32,16 @@ def toolkit_errors(module: AnsibleModule, script: str, steps: list[str]) -> list
     return [error.rpartition("aic-kubeadm: ")[2].strip()] if code else []
 
 
+def runtime_report(module: AnsibleModule, script: str, steps: list[Json]) -> list[str]:
+    """A line for containerd and for runc, if the program is older than the bundle's release."""
+    for step in steps:
+        if step["name"] == "upgrade-runtime":
+            releases = step["run"].split()[2:]
+            code, lines, _ = module.run_command(["sh", "-s", "--", "runtime-report", *releases], data=script)
+            return [*lines.splitlines(), *(["cannot read the release of containerd or runc"] if code else [])]
+    return []
+
+
 def is_unused_default(module: AnsibleModule) -> bool:
     """Whether containerd's configuration is that of its package, and Docker does not depend on it."""
     if module.get_bin_path("dockerd") or "disabled_plugins" in read(CONTAINERD):
@@ -108,6 +118,7 @@ def main() -> None:
         network=dataclasses.asdict(network),
         replaced=replaced,
         runtime=runtime,
+        runtime_report=runtime_report(module, params["runtime_script"], params["steps"]),
         errors=toolkit_errors(module, params["runtime_script"], steps),
         services=other_services(module),
         states=states(module),

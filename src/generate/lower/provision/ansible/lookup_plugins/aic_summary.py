@@ -35,6 +35,13 @@ def reboot_line(host: Json) -> str:
     return "is drained and reboots" if host["aic_facts"]["joined"] else "reboots, together with the other new hosts"
 
 
+def runtime_lines(host: Json) -> list[str]:
+    lines: list[str] = host["aic_owned"]["runtime_report"]
+    if host["aic_facts"]["joined"] and any(line.startswith(("upgrades ", "finishes ")) for line in lines):
+        return [*lines, "is drained, and restarts containerd"]
+    return lines
+
+
 def due_effects(host: Json) -> list[Json]:
     """The declared effects of the steps and files that this run has for a host."""
     owned, preview, facts, plan = host["aic_owned"], host["aic_preview"], host["aic_facts"], host["aic_host"]
@@ -106,7 +113,7 @@ def summarize(host: Json, plan: Json) -> Summary:
         lines.append(reboot_line(host))
 
     lines = lines or ["replaces nothing of the host's own, and does not reboot"]
-    return Summary(tuple(lines + effect_lines(effects)), tuple(errors))
+    return Summary(tuple(lines + runtime_lines(host) + effect_lines(effects)), tuple(errors))
 
 
 class LookupModule(LookupBase):
