@@ -58,6 +58,7 @@ mod stated_fields;
 pub mod stock_hosts;
 pub mod storage;
 pub mod tenants;
+mod upstream_advice;
 mod working_hosts;
 mod workstations;
 mod writers;

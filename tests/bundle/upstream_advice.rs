@@ -1,0 +1,79 @@
+//! Settings that other programs require, and pins that must reach the hosts.
+
+use serde_json::Value;
+
+use crate::common::*;
+
+const DESIGN: &str = "use std
+cluster c { kubernetes = \"1.36\", dns = 192.168.7.1 }
+host head : server_1u { address = 192.168.7.10 }
+host box[2] : server_2u { gpu = l40s, gpus = 2, address = 192.168.7.20 + index }
+fabric lan : ethernet { attach = all, existing = true }
+network lan { cidr = 192.168.7.0/24, gateway = 192.168.7.1 }
+control_plane { hosts = head }
+pool system { hosts = head }
+pool gpus { hosts = box }
+";
+
+/// The design with more fields in its cluster and in the pool `gpus`.
+fn design(cluster: &str, pool: &str) -> String {
+    DESIGN
+        .replace("dns = ", &format!("{cluster}\ndns = "))
+        .replace("hosts = box", &format!("hosts = box\n{pool}"))
+}
+
+fn built(design: &str) -> StringMap {
+    build_bundle(&checked(&project(design)))
+}
+
+fn first_document(bundle: &StringMap, path: &str) -> Value {
+    documents(bundle, path).remove(0)
+}
+
+const PLAN: &str = "hosts/install-plan.json";
+
+fn step(bundle: &StringMap, name: &str) -> Value {
+    let plan: Value = serde_json::from_str(&bundle[PLAN]).unwrap();
+    items(&plan["steps"]).iter().find(|step| step["name"] == name).unwrap().clone()
+}
+
+/// The change to `bundle` from one like those of 0.12, which installed other releases.
+fn from_runtime(releases: &str, bundle: &StringMap) -> aic::internal::compare::Comparison {
+    let mut plan: Value = serde_json::from_str(&bundle[PLAN]).unwrap();
+    let steps = plan["steps"].as_array_mut().unwrap();
+    steps.retain(|step| step["name"] != "upgrade-runtime");
+    for step in steps.iter_mut().filter(|step| step["name"] == "services") {
+        step["run"] = format!("aic-kubeadm services {releases} --keep-selinux").into();
+    }
+
+    let old = with_file(bundle, PLAN, plan.to_string());
+    let [old, new] = [&old, bundle]
+        .map(|texts| aic::internal::compare::Side { paths: texts.keys().cloned().collect(), texts });
+    aic::internal::compare::compare(&old, &new).unwrap()
+}
+
+#[test]
+fn a_newer_container_runtime_drains_every_node() {
+    use aic::internal::compare::Impact;
+
+    let bundle = built(DESIGN);
+    assert_eq!(step(&bundle, "upgrade-runtime")["disruption"], "drain");
+
+    for releases in ["2.2.10 99.0.0", "99.0.0 1.3.10"] {
+        let comparison = from_runtime(releases, &bundle);
+        let mut changes = comparison.changes.iter();
+        let change = changes.find(|it| it.object.as_deref() == Some("Container runtime")).unwrap();
+        assert_eq!((change.impact, change.touches.hosts), (Impact::Drain, 3));
+        assert!(comparison.headline().to_lowercase().contains("drain"), "{releases}");
+
+        let commands = commands(&comparison);
+        let plays = Vec::from_iter(commands.lines().filter(|line| line.contains("site.yml")));
+        for host in ["head", "box-0", "box-1"] {
+            assert!(plays.iter().any(|play| play.contains(host)), "{host}: {commands}");
+        }
+        assert!(!commands.contains("no playbook installs"), "{commands}");
+    }
+
+    // The playbook keeps a newer release.
+    assert!(!commands(&from_runtime("99.0.0 99.0.0", &bundle)).contains("site.yml"));
+}
