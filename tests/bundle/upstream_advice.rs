@@ -77,3 +77,19 @@ fn a_newer_container_runtime_drains_every_node() {
     // The playbook keeps a newer release.
     assert!(!commands(&from_runtime("99.0.0 99.0.0", &bundle)).contains("site.yml"));
 }
+
+#[test]
+fn all_releases_of_k3s_and_rke2_share_a_verified_install_script() {
+    let pinned = r" (https://raw\.githubusercontent\.com/\S+/[0-9a-f]{40}/install\.sh [0-9a-f]{64})$";
+    let pinned = regex::Regex::new(pinned).unwrap();
+
+    for distribution in ["k3s", "rke2"] {
+        let scripts = ["1.35", "1.36"].map(|version| {
+            let text = design(&format!("distribution = {distribution}"), "");
+            let install = step(&built(&text.replace("1.36", version)), "install");
+            pinned.captures(install["run"].as_str().unwrap()).unwrap()[1].to_owned()
+        });
+        assert_eq!(scripts[0], scripts[1]);
+        assert!(scripts[0].contains(&format!("/{distribution}/")), "{scripts:?}");
+    }
+}

@@ -329,6 +329,27 @@ mod images {
 }
 pub use images::*;
 
+/// An `install.sh` on GitHub. One script serves all releases, because those in the release branches
+/// miss fixes.
+pub(crate) struct InstallScript {
+    pub repository: &'static str,
+    pub commit: &'static str,
+    pub sha256: &'static str,
+}
+
+/// The script of 2026-12-22. Source: k3s-io/k3s, install.sh.sha256sum.
+pub(crate) const K3S_SCRIPT: InstallScript = InstallScript {
+    repository: "k3s-io/k3s",
+    commit: "9c065849737a9fb87e82cb63b242531f35c644aa",
+    sha256: "458e9226b72420fb539266cb4bed47f1c8f2d0332ce17da5aff4811ba4bd6985",
+};
+/// The script of 2026-11-13. Source: `sha256sum` of rancher/rke2, install.sh.
+pub(crate) const RKE2_SCRIPT: InstallScript = InstallScript {
+    repository: "rancher/rke2",
+    commit: "46715094030535bad132da828fa8e7e17d495a3a",
+    sha256: "45f5c14cd04aa3de4b164d5a7412113ab415bebbe5cbaa952448a5dabb57876a",
+};
+
 /// The containerd release for kubeadm hosts. Source: containerd/containerd, RELEASES.md.
 pub(crate) const CONTAINERD: &str = "2.3.4";
 /// The runc release of that containerd. Source: containerd/containerd, script/setup/runc-version.

@@ -1,5 +1,6 @@
 """Runs one command of a bundle on a mocked host, in a state in which the command has work to do."""
 
+import hashlib
 import os
 import re
 import shutil
@@ -155,6 +156,8 @@ class Recorder(Machine):
         """The run, its changing calls, and the paths that it has changed."""
         variables = {"BASH_ENV": "/mocks/effects.bash", "COMMAND": command}
         variables["AIC_INSTALL_SCRIPT_URL"] = f"https://mirror.test/get-{host.distribution}"
+        script = host.for_distribution("k3s-installer\n")
+        variables["AIC_INSTALL_SCRIPT_SHA256"] = hashlib.sha256(script.encode()).hexdigest()
         if re.search(r"aic-kubeadm (control-plane|certificates)", command):
             variables["PROCESS_ENDS"] = "yes"
 

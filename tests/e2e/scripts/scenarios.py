@@ -1,5 +1,7 @@
 """One or more scenarios for each action of each script that changes a host or a cluster."""
 
+import hashlib
+
 from injection import Scenario
 
 ERASE = {"^mountpoint ": "It only avoids an error. The kernel refuses to delete a mount point."}
@@ -324,9 +326,11 @@ K3S_ETCD = f"put {K3S_DATA}/db/etcd/member/snap/db\n"
 K3S_SNAPSHOTS = [f"{K3S_DATA}/db/snapshots/manual", f"{K3S_DATA}/own/daily-a-1893456000.zip"]
 WITH_SNAPSHOTS = OLD_SNAPSHOTS + "".join(f"put {path}\n" for path in K3S_SNAPSHOTS)
 KEEPS_TOKEN = "cat /etc/rancher/k3s/token /var/backups/aic-etcd/k3s-*.token | grep data"
+# The checksum of the script that the mock of curl downloads.
+SCRIPT_SUM = hashlib.sha256(b"k3s-installer\n").hexdigest()
 RANCHER = [
     checked(
-        "aic-rancher install k3s server v2 https://mirror.test/get-k3s",
+        f"aic-rancher install k3s server v2 https://mirror.test/get-k3s {SCRIPT_SUM}",
         K3S + DATA_DIRECTORY + f"put /var/lib/rancher/k3s/{MANIFEST}",
         result=f"[ /var/k3s/{MANIFEST} -ef /var/lib/rancher/k3s/{MANIFEST} ]",
     ),
@@ -344,9 +348,9 @@ RANCHER = [
         result="[ ! -e /var/k3s/agent/kubelet.kubeconfig ] && [ ! -e /etc/rancher/k3s/token ]",
         optional=ERASE,
     ),
-    checked("aic-rancher install k3s server v2 https://source.test/k3s/v2%2Bk3s1/install.sh", K3S),
+    checked(f"aic-rancher install k3s server v2 https://source.test/k3s/0123abc/install.sh {SCRIPT_SUM}", K3S),
     Scenario(
-        "AIC_INSTALL_SCRIPT_URL=https://mirror.test/get-k3s aic-rancher install k3s server v2 unreachable",
+        f"AIC_INSTALL_SCRIPT_URL=https://mirror.test/get-k3s aic-rancher install k3s server v2 unreachable {SCRIPT_SUM}",
         K3S,
         result="grep v2 /world/release-k3s",
     ),
@@ -395,7 +399,7 @@ RANCHER = [
     Scenario("aic-rancher certificates k3s", K3S_SERVER + "mark expiring"),
     Scenario("aic-rancher certificates k3s agent", AGENT + "mark expiring"),
     Scenario("aic-rancher running-release k3s", K3S_SERVER),
-    checked("aic-rancher upgrade k3s server v2 https://mirror.test/get-k3s", K3S_SERVER),
+    checked(f"aic-rancher upgrade k3s server v2 https://mirror.test/get-k3s {SCRIPT_SUM}", K3S_SERVER),
 ]
 
 OLD_BACKUP = "/world/backups/lab-20290101T000000Z-0123abcd.backup"

@@ -20,6 +20,7 @@ ENVIRONMENT = {
     "AIC_CONTAINERD_URL": "http://mirror.test/containerd",
     "AIC_RUNC_URL": "http://mirror.test/runc",
     "AIC_INSTALL_SCRIPT_URL": "http://mirror.test/k3s",
+    "AIC_INSTALL_SCRIPT_SHA256": hashlib.sha256((HERE / "k3s.sh").read_bytes()).hexdigest(),
 }
 LEASES = Path("/run/leases")
 # The names of the images that hosts have pulled, and the files that the k3s stub has uploaded.

@@ -14,7 +14,7 @@ pub struct K3s;
 
 pub(super) const K3S: Rancher = Rancher {
     name: "k3s",
-    repository: "k3s-io/k3s",
+    script: crate::support::versions::K3S_SCRIPT,
     revision: "1",
     units: ["k3s", "k3s-agent"],
     join_port: 6443,

@@ -31,8 +31,8 @@ pub struct Rancher {
     /// The release suffix and the directory under /etc/rancher and /var/lib/rancher, such as
     /// `rke2`.
     pub name: &'static str,
-    /// The repository on GitHub.
-    pub repository: &'static str,
+    /// The pinned installation script.
+    pub(super) script: versions::InstallScript,
     /// The release revision, such as `r1`.
     pub revision: &'static str,
     /// The systemd units for a server and an agent.

@@ -14,7 +14,7 @@ pub struct Rke2;
 
 pub(super) const RKE2: Rancher = Rancher {
     name: "rke2",
-    repository: "rancher/rke2",
+    script: crate::support::versions::RKE2_SCRIPT,
     revision: "r1",
     units: ["rke2-server", "rke2-agent"],
     join_port: 9345,

@@ -29,8 +29,7 @@ impl Rancher {
         plan.running_release = format!("aic-rancher running-release {name} || {name} --version");
         self.plan_files(&mut builder);
         for (roles, kind) in KINDS {
-            let run =
-                format!("aic-rancher install {name} {kind} {release} {}", self.script(&release));
+            let run = format!("aic-rancher install {name} {kind} {release} {}", self.script());
             builder.step(
                 Step::new(effects::KUBERNETES, "install", format!("Install {name}"), run)
                     .also(effects::RANCHER_SCRIPT)
@@ -67,7 +66,7 @@ impl Rancher {
         builder.download(Download {
             program: name,
             variable,
-            url: self.script(&release),
+            url: self.script_url(),
             path: String::new(),
         });
         let software = format!("{name} {release}, unless it is preinstalled");
@@ -153,8 +152,7 @@ impl Rancher {
             builder.step(step.on(&[First]).unless(has_begun));
         }
         for (roles, kind) in KINDS {
-            let run =
-                format!("aic-rancher upgrade {name} {kind} {release} {}", self.script(&release));
+            let run = format!("aic-rancher upgrade {name} {kind} {release} {}", self.script());
             let step = Step::new(effects::UPGRADE, "upgrade", format!("Upgrade {name}"), run)
                 .during(Phase::Upgrade);
             let step =
@@ -163,9 +161,14 @@ impl Rancher {
         }
     }
 
-    /// The installation script of a release. Neither project publishes it as an asset.
-    fn script(&self, release: &str) -> String {
-        let tag = release.replace('+', "%2B");
-        format!("https://raw.githubusercontent.com/{}/{tag}/install.sh", self.repository)
+    /// The arguments with which `aic-rancher` downloads and verifies the installation script.
+    fn script(&self) -> String {
+        format!("{} {}", self.script_url(), self.script.sha256)
+    }
+
+    /// Neither project publishes the script as an asset.
+    fn script_url(&self) -> String {
+        let (repository, commit) = (self.script.repository, self.script.commit);
+        format!("https://raw.githubusercontent.com/{repository}/{commit}/install.sh")
     }
 }

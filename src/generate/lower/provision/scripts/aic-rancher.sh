@@ -93,15 +93,23 @@ check_install() {
   is_installed "$1"
 }
 
-# install RELEASE SCRIPT_URL: keeps a preinstalled program of the right release. The script is from the
-# release's tag, but would install another release without INSTALL_*_VERSION. Variables such as
+# download_script URL SHA256: the script runs as root, so a mirror must have the same file.
+download_script() {
+  url=${AIC_INSTALL_SCRIPT_URL:-$1} expected=${AIC_INSTALL_SCRIPT_SHA256:-$2}
+  curl -fsSL --retry 3 -o $state/install.sh "$url" || fail "cannot download the install script of $name from $url"
+
+  sum=$(sha256sum $state/install.sh)
+  [ "${sum%% *}" = "$expected" ] || fail "$url has the checksum ${sum%% *} instead of $expected. Mirror $1," \
+    "or set AIC_INSTALL_SCRIPT_SHA256 to accept your own script"
+}
+
+# install RELEASE SCRIPT_URL SCRIPT_SHA256: keeps a preinstalled program of the right release. Variables such as
 # INSTALL_K3S_ARTIFACT_URL and INSTALL_RKE2_ARTIFACT_PATH reach the upstream script unchanged.
 do_install() {
   mkdir -p $state
   touch $state/installing
   link_data_directory
-  curl -fsSL --retry 3 -o $state/install.sh "${AIC_INSTALL_SCRIPT_URL:-$2}" ||
-    fail "cannot download the install script of $name $1"
+  download_script "$2" "$3"
 
   if [ "$name" = k3s ]; then
     installed=$(release_of k3s)
