@@ -93,3 +93,18 @@ fn all_releases_of_k3s_and_rke2_share_a_verified_install_script() {
         assert!(scripts[0].contains(&format!("/{distribution}/")), "{scripts:?}");
     }
 }
+
+#[test]
+fn cilium_translates_services_in_the_packets_of_sandboxes() {
+    const VALUES: &str = "install/cilium/values.yaml";
+    assert!(first_document(&built(DESIGN), VALUES)["socketLB"].is_null());
+
+    for runtime in ["runtime = kata", "runtime = gvisor"] {
+        let values = first_document(&built(&design("", runtime)), VALUES);
+        assert_eq!(values["socketLB"]["hostNamespaceOnly"], true);
+        assert_eq!(values["rollOutCiliumPods"], true);
+
+        let rke2 = built(&design("distribution = rke2", runtime));
+        assert!(rke2["control-plane/pod-network.yaml"].contains("hostNamespaceOnly: true"));
+    }
+}

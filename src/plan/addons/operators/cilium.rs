@@ -6,7 +6,7 @@ use super::{Existing, Operator, Wave};
 use crate::language::design::Balancer;
 use crate::language::design::Gateway;
 use crate::language::design::GatewayController;
-use crate::language::design::{Capability, Cni, Encapsulation};
+use crate::language::design::{Capability, Cni, Encapsulation, Runtime};
 use crate::plan::addons::Context;
 use crate::plan::objects::kinds::kubeadm::API_PORT;
 use crate::support::versions;
@@ -40,8 +40,13 @@ pub const OPERATOR: Operator = Operator {
                 "Talos already mounts the cgroup file system and does not allow remounting it.",
             ),
             (
+                "/socketLB",
+                "Pods in Kata or gVisor do not use the host's sockets, so Cilium must translate \
+                Service addresses in their packets.",
+            ),
+            (
                 "/rollOutCiliumPods",
-                "Restart on changes, because the agents and operator read gateway settings only at \
+                "Restart on changes, because the agents and operator read their settings only at \
                 startup.",
             ),
             (
@@ -111,6 +116,12 @@ pub fn values(c: &Context) -> Value {
     };
     let open = d.pools.with_ids().filter(|(id, _)| is_open(*id)).map(|(_, pool)| pool.hosts.len());
     value["operator"] = json!({ "replicas": if open.sum::<usize>() > 1 { 2 } else { 1 } });
+
+    // Source: cilium/cilium, Documentation/network/kubernetes/kata.rst and kubeproxy-free.rst.
+    if d.pools.iter().any(|pool| pool.runtime != Runtime::Default) {
+        value["socketLB"] = json!({ "hostNamespaceOnly": true });
+        value["rollOutCiliumPods"] = true.into();
+    }
 
     set_observability(d.monitors_platform(), &mut value);
     d.gateways.iter().for_each(|gateway| configure_gateway(c, gateway, &mut value));
