@@ -108,3 +108,19 @@ fn cilium_translates_services_in_the_packets_of_sandboxes() {
         assert!(rke2["control-plane/pod-network.yaml"].contains("hostNamespaceOnly: true"));
     }
 }
+
+#[test]
+fn the_gpu_operator_restarts_the_dra_plugin_if_it_can() {
+    let selector = |design: &str| {
+        let values = first_document(&built(design), "install/nvidia-dra-driver-gpu/values.yaml");
+        values["kubeletPlugin"]["nodeSelector"].clone()
+    };
+    let dra = design("", "gpu { allocation = dra }");
+    let with_operator = |version: &str| format!("{dra}addon gpu_operator {{ version = {version:?} }}");
+
+    let client = serde_json::json!({ "nvidia.com/gpu.deploy.client": "true" });
+    assert_eq!(selector(&dra), client);
+    assert_eq!(selector(&with_operator("v26.7.1")), client);
+    // This release does not set the label, so the plugin would never start.
+    assert!(selector(&with_operator("v26.3.3")).is_null());
+}

@@ -9,6 +9,7 @@ use crate::plan::addons::Context;
 use crate::plan::nodes::NodeTaint;
 use crate::plan::objects::kinds::agent_tolerations;
 use crate::support::base::folder::Folder;
+use crate::support::base::version::Version;
 use crate::support::versions::{self, packages};
 
 /// The NVIDIA GPU Operator release.
@@ -47,6 +48,21 @@ pub(crate) const VALUES: &str = "install/gpu-operator/values.yaml";
 /// chart before 26.7, which always creates one. OpenShift's operator has no chart.
 pub(crate) fn makes_policy(design: &Design) -> bool {
     design.cluster.is_layer && OPERATOR.catalogued(design.cluster.distribution).is_none()
+}
+
+/// Whether the operator is known to set `nvidia.com/gpu.deploy.client`. A pod that selects this
+/// label would never start below an older operator. Source: the release notes of 26.7.0.
+pub(super) fn restarts_clients(design: &Design) -> bool {
+    let addon = design.addons.iter().find(|addon| addon.name == versions::GPU_OPERATOR.name);
+    let is_installed = design.cluster.supplier(Component::GpuOperator).is_bundle()
+        && addon.is_none_or(|addon| addon.enabled);
+
+    let is_recent = match addon.and_then(|addon| addon.version.as_deref()) {
+        Some(stated) => Version::parse(stated).is_some_and(|version| !version.is_before("26.7")),
+        // The site of a layer chooses the chart.
+        None => !design.cluster.is_layer,
+    };
+    is_installed && is_recent
 }
 
 /// The strategy that all pools with MIG share, if there is one.

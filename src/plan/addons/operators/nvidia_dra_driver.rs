@@ -4,7 +4,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Existing, Operator, Wave};
+use super::{Existing, Operator, Wave, gpu_operator};
 use crate::language::design::{Allocation, Capability, GpuVendor, Pool, PoolId};
 use crate::plan::addons::Context;
 use crate::plan::objects::kinds::agent_tolerations;
@@ -30,6 +30,11 @@ pub const OPERATOR: Operator = Operator {
                 "If true, confirms that no GPU device plugin runs on these nodes.",
             ),
             ("/resources/computeDomains", "Provides IMEX channels for multi-node NVLink."),
+            (
+                "/kubeletPlugin/nodeSelector",
+                "The GPU Operator changes this label to restart the plugin with a new driver or MIG \
+                layout.",
+            ),
             ("/kubeletPlugin/affinity", "Run only in the pools that use DRA."),
         ]
     },
@@ -75,11 +80,17 @@ fn driver_root(c: &Context) -> &'static str {
     if c.design.cluster.has_gpu_driver() { "/" } else { "/run/nvidia/driver" }
 }
 
-/// The affinity and tolerations of the kubelet plugin.
+/// The nodes of the kubelet plugin.
 fn plugin(c: &Context) -> Value {
     let affinity = pool_affinity(c.design, pools(c).map(|(_, pool)| pool));
-    json!({
+    let mut plugin = json!({
         "affinity": { "nodeAffinity": affinity },
         "tolerations": agent_tolerations(pools(c).flat_map(|(id, _)| &c.nodes.agent_taints[id])),
-    })
+    });
+
+    // Otherwise, the plugin keeps the root of the old driver mounted, and cannot prepare claims.
+    if gpu_operator::restarts_clients(c.design) {
+        plugin["nodeSelector"] = json!({ "nvidia.com/gpu.deploy.client": "true" });
+    }
+    plugin
 }
