@@ -124,3 +124,16 @@ fn the_gpu_operator_restarts_the_dra_plugin_if_it_can() {
     // This release does not set the label, so the plugin would never start.
     assert!(selector(&with_operator("v26.3.3")).is_null());
 }
+
+#[test]
+fn rhel_nodes_do_not_inherit_the_resolver_of_ubuntu() {
+    let resolver = |bundle: &StringMap, pool: &str| {
+        first_document(bundle, &format!("hosts/{pool}/kubelet.yaml"))["resolvConf"].clone()
+    };
+
+    let mixed = built(&design("", "os { release = rhel_9 }"));
+    assert_eq!(resolver(&mixed, "gpus"), "/etc/resolv.conf");
+    // On Ubuntu, that file names a local stub, which pods cannot reach.
+    assert!(resolver(&mixed, "system").is_null());
+    assert!(resolver(&built(&design("os = rhel_9", "")), "gpus").is_null());
+}

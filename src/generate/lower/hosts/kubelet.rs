@@ -13,8 +13,8 @@ use super::super::kinds::{StringMap, non_empty, string_map, taints};
 use super::super::object::Document;
 use crate::generate::Compilation;
 use crate::language::design::{
-    Capability, Component, Manager, NumaPolicy, Pods, Pool, PoolId, Runtime, Supplier, System,
-    Workload,
+    Capability, Component, Family, Manager, NumaPolicy, Pods, Pool, PoolId, Runtime, Supplier,
+    System, Workload,
 };
 use crate::plan::nodes::PodShape;
 use crate::plan::nodes::registration::Registration;
@@ -102,10 +102,22 @@ impl<'a> Kubelet<'a> {
             cgroup_driver: Some("systemd"),
             cluster_domain: Some(self.c.design.cluster.domain.clone()),
             cluster_dns: dns_address(self.c).map(|address| vec![address]),
+            resolv_conf: self.inherits_missing_resolver().then_some("/etc/resolv.conf"),
             rotate_certificates: Some(true),
             register_with_taints: non_empty(taints(node.taints)),
             ..self.settings()
         }
+    }
+
+    /// Whether kubeadm can copy the path of systemd-resolved from a control plane host to this pool,
+    /// which lacks that service. Elsewhere, kubeadm's own detection also suits a RHEL host that
+    /// runs it. Source: kubernetes/kubeadm, issue 3327.
+    fn inherits_missing_resolver(&self) -> bool {
+        let design = &self.c.design;
+        let is_rhel = |pool: &Pool| design.os_of(pool).family() == Family::Rhel;
+        let servers = design.control_plane.iter().flat_map(|plane| &plane.hosts);
+        let mut pools = servers.filter_map(|host| self.c.nodes.pool_of_host[*host]);
+        is_rhel(self.pool) && pools.any(|id| !is_rhel(&design.pools[id]))
     }
 
     /// Creates a standalone configuration file. `comment` explains how to install it.
@@ -270,6 +282,11 @@ impl<'a> Kubelet<'a> {
                 "protectKernelDefaults",
                 "The kubelet does not change kernel settings. It fails to start unless sysctl.conf \
                 is applied."
+                    .into(),
+            ),
+            (
+                "resolvConf",
+                "kubeadm can copy the control plane's path of systemd-resolved, which RHEL lacks."
                     .into(),
             ),
             (

@@ -86,6 +86,7 @@ parts! {
         cluster_domain: Option<String>,
         #[serde(rename = "clusterDNS")]
         cluster_dns: Option<Vec<String>>,
+        resolv_conf: Option<&'static str>,
         rotate_certificates: Option<bool>,
         protect_kernel_defaults: Option<bool>,
         max_pods: Option<i64>,
