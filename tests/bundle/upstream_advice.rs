@@ -137,3 +137,44 @@ fn rhel_nodes_do_not_inherit_the_resolver_of_ubuntu() {
     assert!(resolver(&mixed, "system").is_null());
     assert!(resolver(&built(&design("os = rhel_9", "")), "gpus").is_null());
 }
+
+const VIRTUAL: &str = "use std
+cluster lab { kubernetes = \"1.36\" }
+host head  : server_1u
+host metal : server_2u { gpu = a100_80_pcie, gpus = 2 }
+host vm    : workstation { gpu = a100_80_pcie, cores = 16, memory = 128GiB, machine = metal }
+fabric lan : ethernet { attach = all, existing = true }
+network lan { cidr = 10.10.0.0/24 }
+control_plane { hosts = head }
+pool gpus { hosts = vm, gpu { mig { strategy = mixed, layout = [\"3g.40gb\"] } } }
+";
+
+#[test]
+fn only_a_virtual_machine_with_ampere_reboots_for_mig() {
+    let variables = |bundle: &StringMap| {
+        let policy = first_document(bundle, "kubernetes/gpu/clusterpolicy.yaml");
+        policy["spec"]["migManager"]["env"].clone()
+    };
+    let is_announced = |bundle: &StringMap| bundle["README.md"].contains("MIG manager reboots");
+
+    let bundle = built(VIRTUAL);
+    assert_eq!(variables(&bundle), serde_json::json!([{ "name": "WITH_REBOOT", "value": "true" }]));
+    assert!(is_announced(&bundle));
+
+    for other in [VIRTUAL.replace(", machine = metal", ""), VIRTUAL.replace("a100_80", "h100")] {
+        let bundle = built(&other);
+        assert!(variables(&bundle).is_null() && !is_announced(&bundle), "{other}");
+    }
+}
+
+#[test]
+fn a_review_names_the_reboot_for_mig() {
+    let whole = VIRTUAL.replace(", gpu { mig { strategy = mixed, layout = [\"3g.40gb\"] } }", "");
+    let designs = [project(&whole), project(VIRTUAL)];
+
+    for [old, new] in [[0, 1], [1, 0]] {
+        let comparison = compared(&designs[old], &designs[new]);
+        let review = aic::internal::compare::report::markdown::markdown(&comparison, "");
+        assert!(review.contains("virtual machine with Ampere GPUs reboots"), "{review}");
+    }
+}

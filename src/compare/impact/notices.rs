@@ -29,6 +29,8 @@ const CNI: &[&str] = &["cilium", "calico"];
 
 pub const OVERWRITES_SECRET: &str =
     "cert-manager overwrites the gateway's Secret, so clients fail unless they trust its issuer";
+pub(super) const MIG_REBOOT: &str =
+    "a virtual machine with Ampere GPUs reboots if the MIG manager turns MIG on or off";
 const MIXED_TUNNELS: &str =
     "pod traffic between nodes may fail until all CNI agents have restarted";
 const IDLE_REPLICAS: &str = "the autoscaler may remove replicas, if the load is low";

@@ -125,6 +125,15 @@ impl Side<'_> {
         values.is_some_and(|values| values["driver"]["enabled"] != false)
     }
 
+    /// Whether the MIG manager may reboot a node.
+    pub(super) fn reboots_for_mig(&self) -> bool {
+        use crate::plan::addons::operators::gpu_operator::{MIG_REBOOT, VALUES};
+
+        // The chart of a layer creates the policy from its values.
+        let files = ["kubernetes/gpu/clusterpolicy.yaml", VALUES];
+        files.into_iter().any(|path| self.read(path).is_some_and(|text| text.contains(MIG_REBOOT)))
+    }
+
     pub(super) fn kernel_arguments(&self, pool: &str) -> String {
         self.read(&format!("hosts/{pool}/kernel-cmdline")).unwrap_or_default()
     }

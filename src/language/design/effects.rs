@@ -248,6 +248,9 @@ effects! {
         "Partitions the GPUs, and resets them. The MIG manager also turns MIG off in pools \
         without it",
         .asked_by("gpu.mig");
+    MIG_REBOOT = [Reboot],
+        "Reboots a virtual machine with Ampere GPUs to turn MIG on or off",
+        .asked_by("gpu.mig");
     GPU_PASSTHROUGH = [Firmware, Kernel],
         "Binds the GPUs to vfio-pci, and sets their confidential mode",
         .asked_by("runtime");

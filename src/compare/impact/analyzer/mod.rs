@@ -133,6 +133,7 @@ pub(crate) fn changes(
             (change.is_unchecked, change.fact) = (false, None);
         }
     }
+    analyzer.mig_reboots();
     analyzer.pool_moves();
     analyzer.install_plans()?;
     defer_to_rendered(&mut analyzer.changes, new);
@@ -301,6 +302,26 @@ impl ImpactAnalyzer<'_> {
             self.add(subject, ChangeKind::Fields { renamed_from: None, fields: pool.fields }, None);
         }
         Ok(())
+    }
+
+    /// Names the reboot beside each change that gives nodes another MIG layout.
+    fn mig_reboots(&mut self) {
+        let is_of_label = |field: &Field| field.path.to_string().contains(machines::MIG_LABEL);
+        let relabels = |change: &&mut Change| {
+            let has_label =
+                matches!(&change.what, ChangeKind::Fields { fields, .. } if fields.iter().any(is_of_label));
+            change.impact >= Impact::Drain
+                && (has_label || change.follows(impact::hosts::MIG_SWITCHED))
+        };
+
+        let changes = Vec::from_iter(self.changes.iter_mut().filter(relabels));
+        // The old manager removes the last layout.
+        if changes.is_empty() || !self.old.reboots_for_mig() && !self.new.reboots_for_mig() {
+            return;
+        }
+        for change in changes {
+            change.notices.push(impact::notices::MIG_REBOOT);
+        }
     }
 
     fn runtime(&mut self, fields: Vec<Field>) {

@@ -3,13 +3,15 @@
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use super::cluster::{Page, RUNTIME_CLASSES, sentence};
+use super::cluster::{Page, RUNTIME_CLASSES, codes, sentence};
 use super::hosts::{self, PATH as HOSTS};
 use super::installation::PATH as INSTALLATION;
 use super::table::Files;
 use super::{Bundle, choices, layer, recovery, steps, unexecuted, warnings};
 use crate::generate::lower::Stream;
-use crate::support::base::names::count_of;
+use crate::language::design::devices::Gpus;
+use crate::language::design::{Design, GpuVendor};
+use crate::support::base::names::{count_of, some_of};
 
 /// Where the other pages have what the first page only names.
 struct Elsewhere {
@@ -74,6 +76,7 @@ fn text_of_layer(page: &Page, elsewhere: &Elsewhere, sections: &OfLayer) -> Stri
         layer::INSTALLS_NOTHING
     );
     first_screen(page, elsewhere, &introduction)
+        + &mig_reboots(&page.c.design)
         + &warnings::section(page.c, page.files)
         + &sections.instructions
         + &page.details()
@@ -96,7 +99,23 @@ fn text(page: &Page, elsewhere: &Elsewhere) -> String {
         ),
     };
 
+    out += &mig_reboots(&c.design);
     out + &warnings::section(c, files) + &page.details() + &next_steps(page, elsewhere) + FOOTER
+}
+
+/// The MIG manager reboots a node without a drain, also in a bundle that configures no host.
+fn mig_reboots(design: &Design) -> String {
+    let pools = Gpus::of_vendor(design, GpuVendor::Nvidia).filter(|gpus| gpus.reboots_for_mig());
+    let names = codes(pools.map(|gpus| &gpus.pool.name));
+    if names.is_empty() {
+        return String::new();
+    }
+
+    format!(
+        "\n**The MIG manager reboots the nodes of {} to turn MIG on or off**, because a virtual \
+        machine cannot reset an Ampere GPU.\n",
+        some_of(&names)
+    )
 }
 
 fn links(files: &Files, elsewhere: &Elsewhere) -> Vec<String> {

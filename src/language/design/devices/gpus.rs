@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::language::design::model_fit::visible_memory;
 use crate::language::design::{
-    Allocation, Component, Design, Gpu, GpuVendor, Mig, MigStrategy, Pool, Sharing, SharingMode,
-    System,
+    Allocation, Capability, Component, Design, Gpu, GpuVendor, Mig, MigStrategy, Pool, Sharing,
+    SharingMode, System,
 };
 
 /// The GPUs of one pool.
@@ -97,6 +97,23 @@ impl<'a> Gpus<'a> {
             Division::Mig(mig) => Some(mig),
             Division::Whole | Division::Partitions(_) => None,
         }
+    }
+
+    /// Whether the MIG manager must reboot the pool's hosts to turn MIG on or off. An A100 or A30
+    /// needs a reset for that, which a virtual machine cannot do. The manager also turns MIG off in
+    /// pools without it. Sources: NVML, `nvmlDeviceSetMigMode`; gpu-operator-mig.rst in
+    /// NVIDIA/cloud-native-docs.
+    pub(crate) fn reboots_for_mig(self) -> bool {
+        let (design, pool) = (self.design, self.pool);
+        let has_ampere = design.gpu_models(pool).iter().any(|gpu| gpu.generation() == Some((8, 0)));
+        if !has_ampere || pool.passes_gpus() || !self.are_configured() {
+            return false;
+        }
+
+        let mut hosts = pool.hosts.iter().map(|host| &design.hosts[*host]);
+        let is_virtual = design.cluster.distribution.has(Capability::Cloud)
+            || hosts.any(|host| host.machine.is_some() || host.system.instance_type.is_some());
+        is_virtual && Self::of_vendor(design, GpuVendor::Nvidia).any(|gpus| gpus.mig().is_some())
     }
 
     /// The device plugin's name for the pool's MIG strategy.

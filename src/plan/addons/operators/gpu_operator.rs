@@ -44,6 +44,9 @@ pub const OPERATOR: Operator = Operator {
 
 pub(crate) const VALUES: &str = "install/gpu-operator/values.yaml";
 
+/// The variable that lets the MIG manager reboot a node.
+pub(crate) const MIG_REBOOT: &str = "WITH_REBOOT";
+
 /// Whether the chart creates the ClusterPolicy from its values. The site of a layer can have a
 /// chart before 26.7, which always creates one. OpenShift's operator has no chart.
 pub(crate) fn makes_policy(design: &Design) -> bool {

@@ -1,6 +1,6 @@
 //! What the operators change on the hosts of a pool.
 
-use crate::language::design::devices::{Ports, sriov_writes_firmware};
+use crate::language::design::devices::{Gpus, Ports, sriov_writes_firmware};
 use crate::language::design::effects::{self, Effect};
 use crate::language::design::{
     Capability, Design, Distribution, GpuVendor, Pool, Runtime, Storage,
@@ -75,6 +75,7 @@ pub(super) fn nvidia_gpus(design: &Design, pool: &Pool) -> Effects {
         when(!cluster.has_gpu_driver(), effects::GPU_DRIVER),
         when(!cluster.distribution.brings_gpu_driver(), effects::TOOLKIT),
         when(has_mig, effects::GPU_PARTITIONS),
+        when(Gpus::of(design, pool).is_some_and(Gpus::reboots_for_mig), effects::MIG_REBOOT),
     ]
     .concat()
 }

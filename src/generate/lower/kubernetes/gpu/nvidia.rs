@@ -355,8 +355,12 @@ impl<'a> Policy<'a> {
         if !self.uses_mig() {
             return Operand::off();
         }
+
+        let mut pools = Gpus::of_vendor(self.input.design(), GpuVendor::Nvidia);
+        let reboot = Variable { name: gpu_operator::MIG_REBOOT, value: "true" };
         Operand {
             config: Some(OperandConfig { name: "mig-parted-config", default: "all-disabled" }),
+            env: pools.any(Gpus::reboots_for_mig).then(|| vec![reboot]),
             ..Operand::on(versions::MIG_MANAGER)
         }
     }
@@ -468,7 +472,7 @@ impl<'a> Policy<'a> {
         if !self.uses_mig() {
             return policy;
         }
-        policy.because(
+        policy.because_if_set("/spec/migManager/env", REBOOT_COMMENT).because(
             "/spec/migManager",
             "spec.mig is not set, because it would override the strategy of each pool in \
             device-plugin-config.yaml.",
@@ -501,6 +505,9 @@ impl<'a> Policy<'a> {
         )
     }
 }
+
+const REBOOT_COMMENT: &str = "A virtual machine cannot reset an Ampere GPU, so the manager reboots \
+    any node on which it fails to turn MIG on or off.";
 
 /// Nodes run container workloads unless a node label selects another workload type.
 const KATA: SandboxWorkloads =

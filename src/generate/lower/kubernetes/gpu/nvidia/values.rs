@@ -14,7 +14,7 @@ use crate::plan::addons::operators::gpu_operator::{self, tolerations_beside_gpus
 use crate::plan::objects::merge;
 
 /// The fields that have the same path in the values, if the ClusterPolicy has them.
-const COPIED: [&str; 11] = [
+const COPIED: [&str; 12] = [
     "/cdi",
     "/hostPaths",
     "/validator/cuda",
@@ -24,6 +24,7 @@ const COPIED: [&str; 11] = [
     "/driver/kernelModuleConfig",
     "/toolkit/env",
     "/devicePlugin/env",
+    "/migManager/env",
     "/sandboxWorkloads",
     "/ccManager/defaultMode",
 ];
@@ -177,6 +178,7 @@ fn explain(document: Document) -> Document {
             "A driver upgrade deletes every GPU pod on the node, so start it by hand.",
         ),
         ("/daemonsets/tolerations", "This list replaces the chart's, so it repeats that entry."),
+        ("/migManager/env", super::REBOOT_COMMENT),
         (
             "/mig/strategy",
             "This overrides the strategy of each pool. If they differ, it is empty, and Helm 4 \
