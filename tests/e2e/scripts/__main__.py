@@ -15,6 +15,7 @@ import effects
 import etcd
 import host_network
 import preflight
+import runtime_upgrade
 import scenarios as s
 import switch_loading
 from injection import FALSE_SUCCESS, Scenario, Trial
@@ -135,6 +136,7 @@ TESTS = {
     **backups.TESTS,
     **certificates.TESTS,
     **containerd.TESTS,
+    **runtime_upgrade.TESTS,
     **disks.TESTS,
     **effects.TESTS,
     **etcd.TESTS,

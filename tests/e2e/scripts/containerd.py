@@ -51,6 +51,16 @@ def run_command(command, data):
     return result.returncode, result.stdout, result.stderr
 
 
+def load_ownership() -> ModuleType:
+    """Imports the bundle's module without Ansible."""
+    sys.modules["ansible"] = SimpleNamespace()
+    sys.modules["ansible.module_utils"] = package = ModuleType("ansible.module_utils")
+    package.__path__ = ["build/ansible/module_utils"]
+    sys.modules["ansible.module_utils.basic"] = SimpleNamespace(AnsibleModule=None)
+    sys.path.append("build/ansible/library")
+    return importlib.import_module("aic_ownership")
+
+
 def toolkit():
     build("starter")
     script = Path("build/hosts/aic-kubeadm.sh").read_text()
@@ -60,12 +70,7 @@ def toolkit():
     sh("mount", "--mkdir", "-t", "tmpfs", "lab", MAIN.parent)
     DROP_IN.parent.mkdir()
 
-    sys.modules["ansible"] = SimpleNamespace()
-    sys.modules["ansible.module_utils"] = package = ModuleType("ansible.module_utils")
-    package.__path__ = ["build/ansible/module_utils"]
-    sys.modules["ansible.module_utils.basic"] = SimpleNamespace(AnsibleModule=None)
-    sys.path.append("build/ansible/library")
-    ownership, module = importlib.import_module("aic_ownership"), SimpleNamespace(run_command=run_command)
+    ownership, module = load_ownership(), SimpleNamespace(run_command=run_command)
 
     for name, (main, drop_in, error) in CASES.items():
         for path, text in {MAIN: main, DROP_IN: drop_in}.items():
