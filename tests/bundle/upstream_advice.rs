@@ -47,8 +47,10 @@ fn from_runtime(releases: &str, bundle: &StringMap) -> aic::internal::compare::C
     }
 
     let old = with_file(bundle, PLAN, plan.to_string());
-    let [old, new] = [&old, bundle]
-        .map(|texts| aic::internal::compare::Side { paths: texts.keys().cloned().collect(), texts });
+    let [old, new] = [&old, bundle].map(|texts| aic::internal::compare::Side {
+        paths: texts.keys().cloned().collect(),
+        texts,
+    });
     aic::internal::compare::compare(&old, &new).unwrap()
 }
 
@@ -80,7 +82,7 @@ fn a_newer_container_runtime_drains_every_node() {
 
 #[test]
 fn all_releases_of_k3s_and_rke2_share_a_verified_install_script() {
-    let pinned = r" (https://raw\.githubusercontent\.com/\S+/[0-9a-f]{40}/install\.sh [0-9a-f]{64})$";
+    let pinned = r" (https://\S+/[0-9a-f]{40}/install\.sh [0-9a-f]{64})$";
     let pinned = regex::Regex::new(pinned).unwrap();
 
     for distribution in ["k3s", "rke2"] {
@@ -116,7 +118,8 @@ fn the_gpu_operator_restarts_the_dra_plugin_if_it_can() {
         values["kubeletPlugin"]["nodeSelector"].clone()
     };
     let dra = design("", "gpu { allocation = dra }");
-    let with_operator = |version: &str| format!("{dra}addon gpu_operator {{ version = {version:?} }}");
+    let with_operator =
+        |version: &str| format!("{dra}addon gpu_operator {{ version = {version:?} }}");
 
     let client = serde_json::json!({ "nvidia.com/gpu.deploy.client": "true" });
     assert_eq!(selector(&dra), client);

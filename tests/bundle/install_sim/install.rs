@@ -568,7 +568,8 @@ fn scheduling_constraints(pods: &Pods, values: &Value) -> (Vec<Value>, Value) {
 fn selected(host: &Value, selector: &Value) -> bool {
     let mut labels = selector.as_object().into_iter().flatten();
     // The GPU Operator sets this label, so the plan does not list it.
-    labels.all(|(key, value)| key == "nvidia.com/gpu.deploy.client" || host["labels"][key] == *value)
+    labels
+        .all(|(key, value)| key == "nvidia.com/gpu.deploy.client" || host["labels"][key] == *value)
 }
 
 pub fn tolerates(tolerations: &[Value], taint: &Value) -> bool {

@@ -308,8 +308,10 @@ impl ImpactAnalyzer<'_> {
     fn mig_reboots(&mut self) {
         let is_of_label = |field: &Field| field.path.to_string().contains(machines::MIG_LABEL);
         let relabels = |change: &&mut Change| {
-            let has_label =
-                matches!(&change.what, ChangeKind::Fields { fields, .. } if fields.iter().any(is_of_label));
+            let has_label = match &change.what {
+                ChangeKind::Fields { fields, .. } => fields.iter().any(is_of_label),
+                _ => false,
+            };
             change.impact >= Impact::Drain
                 && (has_label || change.follows(impact::hosts::MIG_SWITCHED))
         };

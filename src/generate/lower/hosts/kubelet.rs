@@ -109,9 +109,9 @@ impl<'a> Kubelet<'a> {
         }
     }
 
-    /// Whether kubeadm can copy the path of systemd-resolved from a control plane host to this pool,
-    /// which lacks that service. Elsewhere, kubeadm's own detection also suits a RHEL host that
-    /// runs it. Source: kubernetes/kubeadm, issue 3327.
+    /// Whether kubeadm can copy the path of systemd-resolved from a control plane host to this
+    /// pool, which lacks that service. Elsewhere, kubeadm's own detection also suits a RHEL host
+    /// that runs it. Source: kubernetes/kubeadm, issue 3327.
     fn inherits_missing_resolver(&self) -> bool {
         let design = &self.c.design;
         let is_rhel = |pool: &Pool| design.os_of(pool).family() == Family::Rhel;

@@ -32,8 +32,8 @@ pub const OPERATOR: Operator = Operator {
             ("/resources/computeDomains", "Provides IMEX channels for multi-node NVLink."),
             (
                 "/kubeletPlugin/nodeSelector",
-                "The GPU Operator changes this label to restart the plugin with a new driver or MIG \
-                layout.",
+                "The GPU Operator changes this label to restart the plugin with a new driver or \
+                MIG layout.",
             ),
             ("/kubeletPlugin/affinity", "Run only in the pools that use DRA."),
         ]

@@ -29,7 +29,8 @@ impl Rancher {
         plan.running_release = format!("aic-rancher running-release {name} || {name} --version");
         self.plan_files(&mut builder);
         for (roles, kind) in KINDS {
-            let run = format!("aic-rancher install {name} {kind} {release} {}", self.script());
+            let run =
+                format!("aic-rancher install {name} {kind} {release} {}", self.script_arguments());
             builder.step(
                 Step::new(effects::KUBERNETES, "install", format!("Install {name}"), run)
                     .also(effects::RANCHER_SCRIPT)
@@ -152,7 +153,8 @@ impl Rancher {
             builder.step(step.on(&[First]).unless(has_begun));
         }
         for (roles, kind) in KINDS {
-            let run = format!("aic-rancher upgrade {name} {kind} {release} {}", self.script());
+            let run =
+                format!("aic-rancher upgrade {name} {kind} {release} {}", self.script_arguments());
             let step = Step::new(effects::UPGRADE, "upgrade", format!("Upgrade {name}"), run)
                 .during(Phase::Upgrade);
             let step =
@@ -162,7 +164,7 @@ impl Rancher {
     }
 
     /// The arguments with which `aic-rancher` downloads and verifies the installation script.
-    fn script(&self) -> String {
+    fn script_arguments(&self) -> String {
         format!("{} {}", self.script_url(), self.script.sha256)
     }
 
