@@ -106,7 +106,7 @@ fn cilium_translates_services_in_the_packets_of_sandboxes() {
         assert_eq!(values["socketLB"]["hostNamespaceOnly"], true);
         assert_eq!(values["rollOutCiliumPods"], true);
 
-        let rke2 = built(&design("distribution = rke2", runtime));
+        let rke2 = built(&design("distribution = rke2, pods { cni = cilium }", runtime));
         assert!(rke2["control-plane/pod-network.yaml"].contains("hostNamespaceOnly: true"));
     }
 }
