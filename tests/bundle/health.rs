@@ -1,5 +1,7 @@
 //! The reaction to a failed GPU, and what the first page says about it.
 
+use regex::Regex;
+
 use crate::common::*;
 
 const DESIGN: &str = r#"use std
@@ -66,4 +68,47 @@ fn the_page_reads_tolerations() {
     assert!(!tolerant[JOB].contains("tolerationSeconds"));
     assert!(tolerant["README.md"].contains("because it tolerates every taint"));
     assert!(!tolerant["README.md"].contains("it restarts on another host"));
+}
+
+/// The pattern with which the detector's pod searches the kernel's log.
+fn fatal_lines() -> Regex {
+    let objects = documents(&bundle(&[]), HEALTH);
+    let detectors = objects.iter().find(|object| object["kind"] == "DaemonSet").unwrap();
+    let script = &detectors["spec"]["template"]["spec"]["containers"][0]["command"][2];
+    Regex::new(script.as_str().unwrap().split('\'').nth(1).unwrap()).unwrap()
+}
+
+fn log_line(message: &str) -> String {
+    format!("2027-01-09T00:00:00,000000+00:00 NVRM: Xid (PCI:0000:06:00): {message}")
+}
+
+/// Source: `gpu.c` of the drivers 580 and 610, which have different names for the actions.
+#[test]
+fn xid_154_taints_a_host_by_its_new_action() {
+    let pattern = fatal_lines();
+    for (change, is_fatal) in [
+        ("0x0 (None) to 0x1 (GPU Reset Required)", true),
+        ("0x0 (None) to 0x1 (PF FLR)", true),
+        ("0x0 (None) to 0x2 (Node Reboot Required)", true),
+        ("0x3 (Drain P2P) to 0x2 (OS Reboot)", true),
+        ("0x0 (None) to 0x4 (Drain and Reset)", true),
+        ("0x0 (None) to 0x6 (Bus Reset)", true),
+        ("0x0 (None) to 0x7 (System Reboot)", true),
+        ("0x0 (None) to 0x3 (Drain P2P)", false),
+        ("0x0 (None) to 0x5 (Recover IMEX Domain)", false),
+        ("0x1 (GPU Reset Required) to 0x0 (None)", false),
+    ] {
+        for process in ["", "pid='<unknown>', name=<unknown>, ", "pid=79, name=a to 0x1 b, "] {
+            let line =
+                log_line(&format!("154, {process}GPU recovery action changed from {change}"));
+            assert_eq!(pattern.is_match(&line), is_fatal, "{line}");
+        }
+    }
+}
+
+#[test]
+fn other_xids_taint_a_host_by_their_code() {
+    let pattern = fatal_lines();
+    assert!(pattern.is_match(&log_line("79, GPU has fallen off the bus.")));
+    assert!(!pattern.is_match(&log_line("31, pid=79, name=python3, MMU Fault")));
 }

@@ -138,9 +138,9 @@ fn pod(input: &Input, pool: &Pool) -> PodSpec {
 /// Only a privileged container can open `/dev/kmsg`.
 fn kernel_log() -> Container {
     let script = format!(
-        "dmesg --follow --time-format iso | {{ grep -m 1 -E '^[^ ]+ NVRM: Xid [(][^)]*[)]: ({}),' \
+        "dmesg --follow --time-format iso | {{ grep -m 1 -E '^[^ ]+ NVRM: Xid [(][^)]*[)]: {}' \
         >>{STATE} && exec sleep infinity; }}",
-        xid::RESET
+        xid::reset_message()
     );
     let security = SecurityContext { privileged: Some(true), ..Default::default() };
     Container {
