@@ -61,6 +61,17 @@ fn a_single_host_is_never_tainted() {
 }
 
 #[test]
+fn a_pool_with_only_servers_is_watched() {
+    let bundle = bundle(&[
+        ("queue team { pool = gpus, gpus = 24 }\n", ""),
+        ("tune : training", "chat : inference"),
+        ("nodes = 2", "gpus = 1, replicas = 2, port http { number = 8000 }"),
+    ]);
+    assert!(bundle[HEALTH].contains(TAINT));
+    assert!(bundle.contains_key("install/node-readiness-controller/values.yaml"));
+}
+
+#[test]
 fn the_page_reads_tolerations() {
     assert!(bundle(&[])[JOB].contains("tolerationSeconds: 110"));
 

@@ -14,20 +14,15 @@ pub(crate) const CONDITION: &str = "GPUFailed";
 const FAULTS_PER_GPU_IN_30_DAYS: f64 = 419.0 / 54.0 / 16_384.0 * 30.0;
 
 impl Design {
-    /// Whether a host of the pool is tainted after its GPU has failed.
+    /// Whether a host of the pool is tainted after its GPU has failed. Servers need this too,
+    /// or their new pods keep landing on the faulty host.
     pub(crate) fn watches_gpus(&self, id: PoolId) -> bool {
         let pool = &self.pools[id];
-        let trains = |job: &Workload| job.is_training() && self.pool_of(job) == Some(id);
-
-        self.adds(Addition::GpuHealth)
-            && self.may_watch_gpus(pool)
-            && pool.hosts.len() > 1
-            && (self.queues.iter().any(|queue| queue.pools.contains(&id))
-                || self.workloads.iter().any(trains))
+        self.adds(Addition::GpuHealth) && self.may_watch_gpus(pool) && pool.hosts.len() > 1
     }
 
-    /// Whether an edit of `extras`, of the jobs or of the pool's size can add the taint. The agents
-    /// of such a pool always tolerate it, so that the edit restarts no driver.
+    /// Whether an edit of `extras` or of the pool's size can add the taint. The agents of such a
+    /// pool always tolerate it, so that the edit restarts no driver.
     pub(crate) fn may_watch_gpus(&self, pool: &Pool) -> bool {
         let mut servers = self.control_plane.iter().flat_map(|plane| &plane.hosts);
 
