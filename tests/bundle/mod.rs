@@ -22,6 +22,7 @@ pub mod first_installation;
 mod first_page;
 pub mod flows;
 mod gitops;
+mod gpu_metrics;
 mod guarantees;
 mod health;
 mod host_changes;

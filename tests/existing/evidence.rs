@@ -292,11 +292,15 @@ fn slowdowns_and_xids_are_faults_in_every_format() {
     let mut c = compiled(DESIGN);
     let rows = |row: &dyn Fn(usize) -> String| String::from_iter((0..8).map(row));
     let csv = rows(&|n| format!("{n}, 0x04\n"));
-    let metrics = rows(&|n| format!("DCGM_FI_DEV_XID_ERRORS{{gpu=\"{n}\"}} 43\n"));
+    let metrics =
+        |name: &str, value: u8| rows(&|n| format!("DCGM_FI_DEV_{name}{{gpu=\"{n}\"}} {value}\n"));
     let amd = rows(&|n| format!("GPU: {n}\n  SOCKET_THERMAL_VIOLATION_STATUS: NOT ACTIVE\n"));
     for (text, old, new) in [
         (format!("index, clocks_event_reasons.active\n{csv}"), "0x04", "0x48"),
-        (metrics, " 43", " 119"),
+        (metrics("XID_ERRORS", 43), " 43", " 119"),
+        (metrics("XID_ERROR", 43), " 43", " 119"),
+        (metrics("ROW_REMAP_FAILURE", 0), " 0", " 1"),
+        (metrics("ROW_REMAP_FAILED", 0), " 0", " 1"),
         (amd, "NOT ACTIVE", "ACTIVE"),
         ("| Diagnostic | Result |\n| Diagnostic | Pass - All |\n+-----+\n".into(), "Pass", "Fail"),
     ] {

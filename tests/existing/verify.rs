@@ -205,13 +205,14 @@ fn disks_and_workloads_are_compared_with_the_design() {
     // One host's share of a test that all hosts ran together is not a fault.
     let share = section(HOSTS[0], &format!("checkpoint {job}"), &fio(2_000_000, 0));
     assert_findings(&verify(&[("a", &share)]), &["without the results of the pool's other hosts"]);
-    let metrics = format!(
-        "DCGM_FI_DEV_GPU_UTIL{{gpu=\"0\",namespace=\"research\",pod=\"{job}-worker-0\"}} 31\n"
-    );
-    let dir = directory(&[("metrics", &metrics)]);
-    let (_, _, errors) =
-        aic(dir.path(), &["verify", ATLAS, ".", "--step-time", &format!("{job}=900")]);
-    assert!(errors.contains("AIC2011") && errors.contains("wait for input data"), "{errors}");
+    let labels = format!("{{gpu=\"0\",namespace=\"research\",pod=\"{job}-worker-0\"}}");
+    for (name, value) in [("GPU_UTIL", "31"), ("GPU_UTIL_RATIO", "0.31")] {
+        let dir = directory(&[("metrics", &format!("DCGM_FI_DEV_{name}{labels} {value}\n"))]);
+        let (_, _, errors) =
+            aic(dir.path(), &["verify", ATLAS, ".", "--step-time", &format!("{job}=900")]);
+        assert!(errors.contains("AIC2011") && errors.contains("wait for input data"), "{errors}");
+        assert!(errors.contains("31 % GPU"), "{errors}");
+    }
 }
 
 #[test]

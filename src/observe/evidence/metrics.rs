@@ -5,14 +5,17 @@ use std::collections::BTreeMap;
 use super::facts::Value;
 use super::gpus::Listing;
 use super::records::{self, Field, Record};
-use super::text::number;
+use super::text::measure;
 use super::{Input, Observed};
+use crate::support::base::dcgm::{self, Metric, Series};
 
 /// One line of a scrape.
 struct Sample<'a> {
     line: &'a str,
     /// The name without DCGM's prefix.
     name: &'a str,
+    /// Set for a metric whose name depends on the exporter's version.
+    series: Option<&'static Series>,
     labels: &'a str,
     value: &'a str,
 }
@@ -21,8 +24,10 @@ impl<'a> Sample<'a> {
     fn parse(line: &'a str) -> Option<Self> {
         let rest = line.strip_prefix("DCGM_FI_DEV_").or(line.strip_prefix("DCGM_EXP_"))?;
         let (name, _) = rest.split_once('{')?;
+        let (full_name, _) = line.split_once('{')?;
         let (labels, rest) = line.rsplit_once('}')?;
-        Some(Self { line, name, labels, value: rest.split_whitespace().next().unwrap_or("") })
+        let value = rest.split_whitespace().next().unwrap_or("");
+        Some(Self { line, name, series: dcgm::find(full_name), labels, value })
     }
 
     /// Prometheus adds `exported_` to a label that it also sets. A missing label is empty.
@@ -42,11 +47,25 @@ impl<'a> Sample<'a> {
         }
     }
 
+    /// The utilisation from 0 to 1, if this sample has it.
+    fn busy_share(&self) -> Option<f64> {
+        let series = self.series.filter(|series| series.metric == Metric::Utilisation)?;
+        let percent = measure(self.value, &[])? * f64::from(series.factor);
+        Some(percent / 100.0)
+    }
+
+    /// The sample under the name by which `records` judges it.
     fn field(&self) -> Field<'a> {
         if self.name == "XID_ERRORS_COUNT" && self.value != "0" {
-            return Field::new("XID_ERRORS", self.label("xid"), self.line);
+            return Field::new("Xid errors", self.label("xid"), self.line);
         }
-        Field::new(self.name, self.value, self.line)
+        let name = match self.series.map(|series| series.metric) {
+            Some(Metric::LastXid) => "Xid errors",
+            Some(Metric::Temperature) => "GPU temp",
+            Some(Metric::RowRemapFailure) => "Row remap failure",
+            _ => self.name,
+        };
+        Field::new(name, self.value, self.line)
     }
 }
 
@@ -67,12 +86,10 @@ struct Scrapes<'a> {
 impl<'a> Scrapes<'a> {
     /// Stores a utilisation sample under its pod, and any other sample under its GPU.
     fn add(&mut self, sample: &Sample<'a>) {
-        if sample.name == "GPU_UTIL"
-            && let Some(percent) = number(sample.value)
-        {
+        if let Some(share) = sample.busy_share() {
             let pod = (sample.label("namespace"), sample.label("pod"));
             let load = self.pods.entry(pod).or_insert(Load { at: sample.line, shares: Vec::new() });
-            load.shares.push(percent / 100.0);
+            load.shares.push(share);
             return;
         }
 

@@ -1,6 +1,7 @@
 //! The Prometheus endpoint and queries for autoscaling metrics.
 
 use crate::language::design::{Addition, Cluster, Design, Engine, Metric, ServedPort, Workload};
+use crate::support::base::dcgm;
 
 /// The URL of the cluster's Prometheus server.
 pub fn prometheus(cluster: &Cluster) -> String {
@@ -33,31 +34,25 @@ pub(crate) fn scraped_port(part: &Workload) -> Option<&ServedPort> {
     part.ports().iter().find(|port| port.name == "metrics").or(part.ports().first())
 }
 
-/// The series names of a metric in vLLM, SGLang, Text Generation Inference and Triton. Source: the
-/// "Metrics" page in each server's documentation.
-fn series(metric: Metric) -> &'static str {
-    match metric {
-        Metric::QueueDepth => {
-            "vllm:num_requests_waiting|sglang:num_queue_reqs|tgi_queue_size|\
-            nv_inference_pending_request_count"
-        }
-        Metric::Requests => {
-            "vllm:num_requests_running|sglang:num_running_reqs|tgi_batch_current_size"
-        }
-        Metric::GpuUtilisation => "DCGM_FI_DEV_GPU_UTIL",
-    }
-}
+/// The series names in vLLM, SGLang, Text Generation Inference and Triton. Source for these names
+/// and the next: the "Metrics" page in each server's documentation.
+const WAITING_REQUESTS: &str = "vllm:num_requests_waiting|sglang:num_queue_reqs|tgi_queue_size|\
+    nv_inference_pending_request_count";
+const RUNNING_REQUESTS: &str =
+    "vllm:num_requests_running|sglang:num_running_reqs|tgi_batch_current_size";
 
 /// The PromQL query whose result the autoscaler compares with the target.
 pub fn query(design: &Design, workload: &Workload, metric: Metric) -> String {
-    let series = series(metric);
+    let total =
+        |names: &str| format!("sum({{__name__=~\"{names}\", {}}})", pods(design, workload, ""));
     match metric {
-        Metric::QueueDepth | Metric::Requests => {
-            format!("sum({{__name__=~\"{series}\", {}}})", pods(design, workload, ""))
-        }
-        // The plain `namespace` and `pod` labels identify the exporter, not the workload.
+        Metric::QueueDepth => total(WAITING_REQUESTS),
+        Metric::Requests => total(RUNNING_REQUESTS),
         Metric::GpuUtilisation => {
-            format!("avg({series}{{{}}})", pods(design, workload, "exported_"))
+            // The plain `namespace` and `pod` labels identify the exporter, not the workload.
+            let matchers = pods(design, workload, "exported_");
+            let busy = dcgm::Metric::Utilisation.query_with(|name| format!("{name}{{{matchers}}}"));
+            format!("avg({busy})")
         }
     }
 }

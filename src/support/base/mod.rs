@@ -2,6 +2,7 @@
 
 pub(crate) mod bundle_path;
 pub(crate) mod compact;
+pub(crate) mod dcgm;
 pub mod diagnostic;
 pub(crate) mod diff;
 pub(crate) mod endpoint;

@@ -55,7 +55,7 @@ def cluster_series():
     plan = json.loads(Path("build/plan.json").read_text())
     design = json.loads(aic("build", "--emit", "design"))
     lists = (found for rule in own_rules() for found in re.findall(r'network_up{device=~"(.+?)"', rule["expr"]))
-    return list(alerts.series(plan, design, "hostname", set("|".join(lists).split("|"))))
+    return list(alerts.series(plan, design, alerts.DCGM_4_8, set("|".join(lists).split("|"))))
 
 
 def healthy():

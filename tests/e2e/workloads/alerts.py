@@ -3,6 +3,7 @@
 import json
 import re
 from pathlib import Path
+from typing import NamedTuple
 
 from kit.bundle import EPHEMERAL_METRICS, build, install_plan, objects, read_plan
 from kit.runner import EXAMPLES, aic, sh
@@ -14,7 +15,22 @@ def sanitize(name):
     return re.sub(r"\W", "_", name)
 
 
-def series(plan, design, hostname, devices):
+class Exporter(NamedTuple):
+    """The names in one version of the DCGM exporter, and the utilization of a busy and of an idle GPU."""
+
+    host_label: str
+    xid: str
+    utilization: str
+    busy: float
+    idle: float
+
+
+DCGM_4_5 = Exporter("Hostname", "DCGM_FI_DEV_XID_ERRORS", "DCGM_FI_DEV_GPU_UTIL", 90, 5)
+DCGM_4_8 = DCGM_4_5._replace(host_label="hostname")
+DCGM_4_9 = Exporter("hostname", "DCGM_FI_DEV_XID_ERROR", "DCGM_FI_DEV_GPU_UTIL_RATIO", 0.9, 0.05)
+
+
+def series(plan, design, exporter, devices):
     """Yields a metric, its labels, a healthy value and a failing value."""
     for index, host in enumerate(host for host in plan["hosts"] if host["pool"]):
         node = f"ip-10-0-0-{index}" if plan["cluster"]["distribution"] == "eks" else host["name"]
@@ -45,8 +61,8 @@ def series(plan, design, hostname, devices):
             yield "node_network_speed_bytes", port, 10**11 if device != "unused0" else 1, 1
         yield "node_infiniband_state_id", {"device": "mlx5_99", "namespace": "monitoring", "pod": node}, 1, 1
         for gpu, (healthy, failing) in enumerate([(0, 79), (43, 13), (63, 74)]):
-            yield "DCGM_FI_DEV_XID_ERRORS", {hostname: node, "gpu": gpu}, healthy, failing
-        yield "DCGM_FI_DEV_GPU_UTIL", {hostname: node, "gpu": 0}, 90, 0
+            yield exporter.xid, {exporter.host_label: node, "gpu": gpu}, healthy, failing
+        yield exporter.utilization, {exporter.host_label: node, "gpu": 0}, exporter.busy, exporter.idle
         yield "gpu_health", {"hostname": node, "gpu_id": 0}, 1, 0
         yield "gpu_gfx_activity", {"hostname": node, "gpu_id": 0}, 90, 0
     for queue in design["queues"]:
@@ -132,9 +148,9 @@ def test(example):
     # A failing Ceph still reports its health.
     names.discard("CephHealthUnknown")
 
-    for failing, hostname in ((False, "hostname"), (True, "hostname"), (True, "Hostname")):
+    for failing, exporter in ((False, DCGM_4_8), (False, DCGM_4_9), (True, DCGM_4_5), (True, DCGM_4_9)):
         inputs = []
-        for metric, labels, *values in series(plan, design, hostname, devices):
+        for metric, labels, *values in series(plan, design, exporter, devices):
             inputs.append({"series": metric + selector(labels), "values": f"{values[failing]}x220"})
         expected = [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in names if failing]
         query = {

@@ -8,6 +8,7 @@ use super::Input;
 use super::pods::file_config_map;
 use crate::language::design::{Capability, Ceph, Cluster, GpuVendor, Scheduler, Word as _};
 use crate::plan::topology::storage::{Figures, figures};
+use crate::support::base::dcgm::Metric;
 use crate::support::base::quantity::to_f64;
 
 /// A dashboard panel. `unit` is a Grafana unit, and each query is paired with its legend.
@@ -120,30 +121,20 @@ fn amd() -> [Panel; 2] {
 }
 
 fn nvidia() -> [Panel; 6] {
-    let host = "{{Hostname}}{{hostname}}";
+    let last_xid = format!("max by (Hostname, hostname, gpu) ({}) > 0", Metric::LastXid.query());
     [
-        panel("Busy", "percent", "avg by (Hostname, hostname) (DCGM_FI_DEV_GPU_UTIL)", host),
-        panel(
-            "Tensor cores busy",
-            "percentunit",
-            "avg by (Hostname, hostname) (DCGM_FI_PROF_PIPE_TENSOR_ACTIVE)",
-            host,
-        ),
-        panel(
-            "Memory in use",
-            "decmbytes",
-            "sum by (Hostname, hostname) (DCGM_FI_DEV_FB_USED)",
-            host,
-        ),
-        panel("Power", "watt", "sum by (Hostname, hostname) (DCGM_FI_DEV_POWER_USAGE)", host),
-        panel("Temperature", "celsius", "max by (Hostname, hostname) (DCGM_FI_DEV_GPU_TEMP)", host),
-        panel(
-            "Last Xid error",
-            "none",
-            "max by (Hostname, hostname, gpu) (DCGM_FI_DEV_XID_ERRORS) > 0",
-            "{{Hostname}}{{hostname}} GPU {{gpu}}",
-        ),
+        per_host("Busy", "percent", "avg", Metric::Utilisation),
+        per_host("Tensor cores busy", "percentunit", "avg", Metric::TensorUtilisation),
+        per_host("Memory in use", "bytes", "sum", Metric::MemoryUsed),
+        per_host("Power", "watt", "sum", Metric::Power),
+        per_host("Temperature", "celsius", "max", Metric::Temperature),
+        panel("Last Xid error", "none", &last_xid, "{{Hostname}}{{hostname}} GPU {{gpu}}"),
     ]
+}
+
+fn per_host(title: &'static str, unit: &'static str, aggregate: &str, metric: Metric) -> Panel {
+    let query = format!("{aggregate} by (Hostname, hostname) ({})", metric.query());
+    panel(title, unit, &query, "{{Hostname}}{{hostname}}")
 }
 
 fn fabric(input: &Input) -> Vec<Panel> {

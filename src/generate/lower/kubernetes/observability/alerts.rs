@@ -20,6 +20,7 @@ use crate::language::design::{
 };
 use crate::plan::nodes::resources;
 use crate::support::base::compact::IntoSet as _;
+use crate::support::base::dcgm;
 
 /// The alerts for all pools, queues, storage backends and the control plane.
 pub(super) fn rules(input: &Input) -> Document {
@@ -447,6 +448,9 @@ fn pool_alerts(input: &Input, id: PoolId, pool: &Pool) -> Vec<Rule> {
     rules
 }
 
+/// DCGM exporter renamed this label after version 4.5.3.
+const DCGM_HOST_LABELS: [&str; 2] = ["Hostname", "hostname"];
+
 /// A pool with its alert name prefix and the regular expression for its host names.
 struct PoolAlerts<'a> {
     input: &'a Input<'a>,
@@ -477,9 +481,9 @@ impl<'a> PoolAlerts<'a> {
         )
     }
 
-    /// DCGM exporter renamed its label from `Hostname` to `hostname` after version 4.5.3.
-    fn dcgm_series(&self, metric: &str) -> String {
-        ["Hostname", "hostname"].map(|label| self.series(metric, "", label)).join(" or ")
+    fn dcgm_series(&self, metric: dcgm::Metric) -> String {
+        let with_label = |label: &str| metric.query_with(|name| self.series(name, "", label));
+        DCGM_HOST_LABELS.map(with_label).join(" or ")
     }
 
     fn new(input: &'a Input<'a>, pool: &'a Pool) -> Self {
@@ -585,7 +589,7 @@ impl<'a> PoolAlerts<'a> {
     }
 
     fn nvidia_alerts(&self) -> Vec<Rule> {
-        let busy = self.dcgm_series("DCGM_FI_DEV_GPU_UTIL");
+        let busy = self.dcgm_series(dcgm::Metric::Utilisation);
         let mut rules = self.xids();
         rules.push(self.idle(format!("avg by (Hostname, hostname) ({busy}) < 10")));
         rules

@@ -7,6 +7,7 @@ use crate::language::design::health::CONDITION;
 use crate::language::design::{Capability, Component, Design, FabricId, HostId, PortRef, Rdma};
 use crate::plan::nodes::resources;
 use crate::plan::topology::{End, addresses, names};
+use crate::support::base::dcgm;
 use crate::support::base::xid::{IGNORE, RESET, RESTART_APPLICATION};
 
 /// The device plugins keep advertising a port that is down.
@@ -62,7 +63,7 @@ impl PoolAlerts<'_> {
     }
 
     pub(super) fn xids(&self) -> Vec<Rule> {
-        let series = self.dcgm_series("DCGM_FI_DEV_XID_ERRORS");
+        let series = self.dcgm_series(dcgm::Metric::LastXid);
         let codes = format!("count_values by (Hostname, hostname, gpu) (\"xid\", {series})");
         let with = |operator: &str, list: &str| {
             format!(
