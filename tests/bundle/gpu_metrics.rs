@@ -81,3 +81,21 @@ fn an_autoscaler_gets_percent_from_both_names() {
     let both = format!("avg(DCGM_FI_DEV_GPU_UTIL{pods} or DCGM_FI_DEV_GPU_UTIL_RATIO{pods} * 100)");
     assert_eq!(values[0]["rules"]["external"][0]["metricsQuery"], both);
 }
+
+#[test]
+fn an_alert_reports_a_pool_without_metrics() {
+    let missing = expression(&bundle(DESIGN), "GpusGpuMetricsMissing");
+    let (nodes, metrics) = missing.split_once(" unless ").unwrap();
+    assert!(nodes.contains(r#"condition="Ready", status="true", node=~"node-[0-9]+""#), "{nodes}");
+
+    // A MIG GPU reports its power, but no utilisation.
+    for name in ["|DCGM_FI_DEV_POWER_USAGE|", "|DCGM_FI_DEV_BOARD_POWER_WATTS|"] {
+        assert!(metrics.contains(name), "{metrics}");
+    }
+}
+
+#[test]
+fn a_pool_that_passes_its_gpus_to_virtual_machines_expects_no_metrics() {
+    let bundle = bundle(&edited(DESIGN, "hosts = node", "hosts = node, runtime = kata"));
+    assert_eq!(alert(&bundle, "GpusGpuMetricsMissing"), None);
+}

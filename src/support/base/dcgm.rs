@@ -56,6 +56,11 @@ pub(crate) fn find(name: &str) -> Option<&'static Series> {
     SERIES.iter().find(|series| series.name == name)
 }
 
+/// A regular expression for all names.
+pub(crate) fn any_name() -> String {
+    Vec::from_iter(SERIES.iter().map(|series| series.name)).join("|")
+}
+
 impl Metric {
     /// The PromQL for all series of the metric, in its unit.
     pub(crate) fn query(self) -> String {

@@ -59,9 +59,11 @@ def cluster_series():
 
 
 def healthy():
-    """Only the nodes report metrics."""
+    """Only the nodes and one GPU of each report metrics."""
     nodes = [(metric, labels, value) for metric, labels, value, _ in cluster_series() if metric.startswith("kube_node")]
-    return CONTROL_PLANE + nodes
+    names = {labels["node"] for _, labels, _ in nodes}
+    gpus = [("DCGM_FI_DEV_GPU_TEMP", {"hostname": name, "gpu": 0}, 40) for name in names]
+    return CONTROL_PLANE + nodes + gpus
 
 
 def failing():
@@ -190,6 +192,9 @@ def every_alert():
     exporter, receiver = start(CONTROL_PLANE)
     for name in ("GpusGpusMissing", "CephHealthUnknown"):
         slack_message(receiver, name)
+
+    exporter.series = [series for series in healthy() if not series[0].startswith("DCGM_")]
+    slack_message(receiver, "GpusGpuMetricsMissing")
 
     exporter.series = failing()
     for name in sorted(names):

@@ -102,6 +102,22 @@ def without_series(rule):
     return {"promql_expr_test": [{"expr": query, "eval_time": "1h", "exp_samples": [{"labels": "{}", "value": 1}]}]}
 
 
+def without_exporter(plan: dict, design: dict, names: set[str]) -> dict:
+    """The nodes are healthy, but the exporter has names that the bundle does not know."""
+    unknown = DCGM_4_9._replace(xid="DCGM_NEXT_XID", utilization="DCGM_NEXT_UTIL")
+    inputs = [
+        {"series": metric + selector(labels), "values": f"{healthy}x30"}
+        for metric, labels, healthy, _ in series(plan, design, unknown, set())
+    ]
+    query = 'group by (alertname) (ALERTS{alertstate="firing", alertname=~".*GpuMetricsMissing"})'
+    samples = [{"labels": selector({"alertname": name}), "value": 1} for name in names]
+    return {
+        "interval": "2m",
+        "input_series": inputs,
+        "promql_expr_test": [{"expr": query, "eval_time": "1h", "exp_samples": samples}],
+    }
+
+
 def write_rules():
     groups = [
         group
@@ -147,6 +163,9 @@ def test(example):
     names -= {name.replace("NodeGpus", "Gpus") for name in names if "NodeGpus" in name}
     # A failing Ceph still reports its health.
     names.discard("CephHealthUnknown")
+    # So does a failing GPU.
+    unscraped = {name for name in names if name.endswith("GpuMetricsMissing")}
+    names -= unscraped
 
     for failing, exporter in ((False, DCGM_4_8), (False, DCGM_4_9), (True, DCGM_4_5), (True, DCGM_4_9)):
         inputs = []
@@ -159,6 +178,8 @@ def test(example):
             "exp_samples": expected,
         }
         tests.append({"interval": "2m", "input_series": inputs, "promql_expr_test": [query]})
+
+    tests.append(without_exporter(plan, design, unscraped))
     evaluate(tests + [without_series(rule) for rule in rules if reports_absence(rule)])
 
 

@@ -368,6 +368,11 @@ const RUNBOOK: &[(&str, &str)] = &[
         counters of the switch port.",
     ),
     ("GpuXid", "Follow the workflow for this code in NVIDIA's Xid catalog."),
+    (
+        "GpuMetricsMissing",
+        "Check that the DCGM exporter runs, that Prometheus scrapes it, and that it exports its \
+        default metrics with the node's name in the label `hostname`.",
+    ),
     ("GpuUnhealthy", "Drain the node and run the vendor's diagnostic tools."),
     (
         "GpusIdle",
@@ -592,7 +597,31 @@ impl<'a> PoolAlerts<'a> {
         let busy = self.dcgm_series(dcgm::Metric::Utilisation);
         let mut rules = self.xids();
         rules.push(self.idle(format!("avg by (Hostname, hostname) ({busy}) < 10")));
+        rules.extend(self.metrics_missing());
         rules
+    }
+
+    /// Without the exporter's metrics, the other alerts are silent. No single metric will do: a MIG
+    /// GPU has no utilisation, and a healthy GPU can lack an Xid.
+    fn metrics_missing(&self) -> Option<Rule> {
+        // The exporter does not run on a host that passes its GPUs to virtual machines.
+        if self.pool.passes_gpus() {
+            return None;
+        }
+
+        let is_ready = "condition=\"Ready\", status=\"true\", ";
+        let nodes = self.series("kube_node_status_condition", is_ready, "node");
+        let names = format!("__name__=~\"{}\", ", dcgm::any_name());
+        let metrics = DCGM_HOST_LABELS.map(|label| self.series("", &names, label)).join(" or ");
+        Some(alert(
+            format!("{}GpuMetricsMissing", self.title),
+            format!("count({nodes} == 1) unless count({metrics})"),
+            // A new node builds its driver before the exporter starts.
+            "30m",
+            "warning",
+            "Prometheus has no known DCGM metric of the pool, so no Xid alert can fire.",
+            &format!("{}.gpu", self.pool.at.source),
+        ))
     }
 
     fn amd_alerts(&self) -> Vec<Rule> {
