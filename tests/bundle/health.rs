@@ -72,6 +72,13 @@ fn a_pool_with_only_servers_is_watched() {
 }
 
 #[test]
+fn a_pool_that_passes_its_gpus_to_virtual_machines_is_not_watched() {
+    let (without_job, _) = DESIGN.split_once("queue team").unwrap();
+    let design = edited(without_job, "hosts = gpu", "hosts = gpu, runtime = kata");
+    assert!(!build_bundle(&checked(&project(&design))).contains_key(HEALTH));
+}
+
+#[test]
 fn the_page_reads_tolerations() {
     assert!(bundle(&[])[JOB].contains("tolerationSeconds: 110"));
 

@@ -18,7 +18,12 @@ impl Design {
     /// or their new pods keep landing on the faulty host.
     pub(crate) fn watches_gpus(&self, id: PoolId) -> bool {
         let pool = &self.pools[id];
-        self.adds(Addition::GpuHealth) && self.may_watch_gpus(pool) && pool.hosts.len() > 1
+        // With passthrough, the driver runs in the guest, so the host's kernel logs no Xid.
+        let logs_xids = !pool.passes_gpus();
+        self.adds(Addition::GpuHealth)
+            && self.may_watch_gpus(pool)
+            && logs_xids
+            && pool.hosts.len() > 1
     }
 
     /// Whether an edit of `extras` or of the pool's size can add the taint. The agents of such a
