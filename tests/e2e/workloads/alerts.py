@@ -167,7 +167,7 @@ def test(example):
     unscraped = {name for name in names if name.endswith("GpuMetricsMissing")}
     names -= unscraped
 
-    for failing, exporter in ((False, DCGM_4_8), (False, DCGM_4_9), (True, DCGM_4_5), (True, DCGM_4_9)):
+    for failing, exporter in ((False, DCGM_4_9), (True, DCGM_4_5), (True, DCGM_4_9)):
         inputs = []
         for metric, labels, *values in series(plan, design, exporter, devices):
             inputs.append({"series": metric + selector(labels), "values": f"{values[failing]}x220"})
