@@ -123,6 +123,46 @@ fn ports_and_length_decide_the_parts() {
     }
 }
 
+/// The standard of the fibres between a port and a leaf's cages. It is empty if none fits.
+fn host_standard(port: &str, cage: &str, planes: u32) -> String {
+    let text = format!(
+        "use std\ncluster c {{ kubernetes = \"1.36\" }}\n\
+        nic card {{ port[1] {{ connectors = [osfp], {port} }} }}\n\
+        switch box {{ link_type = ethernet, cage[64] {{ connector = osfp, {cage} }} }}\n\
+        system node : server_1u {{ nic rail[1] : card }}\nrack a {{ host h[2] : node }}\n\
+        fabric f : roce {{ attach = a.h.rail, leaf = box, planes = {planes}, congestion {{}}, \
+        cables {{ prefer = [fibre] }} }}\n"
+    );
+    let bundle = build_bundle(&checked(&[("cluster.aic".into(), text)].into()));
+    let kinds = rows(&bundle["network/links.csv"]);
+    kinds.iter().find(|kind| kind["a_tier"] == "host").unwrap()["standard"].clone()
+}
+
+#[test]
+fn the_lane_rate_decides_the_optics() {
+    let unstated = "rate = 800Gb/s";
+    let four_lanes = "rate = 800Gb/s, lane_rate = 200Gb/s";
+    let eight_lanes = "rate = 800Gb/s, lane_rate = 100Gb/s";
+    let half_as_fast = "rate = 400Gb/s, lane_rate = 100Gb/s";
+    let lanes_of_100 = "rate = 800Gb/s";
+    let lanes_of_200 = "links = 2, rate = 800Gb/s, \
+        breakout = [{ links = 4, rate = 400Gb/s }, { links = 8, rate = 200Gb/s }]";
+
+    for (port, cage, planes, expected) in [
+        (unstated, lanes_of_100, 1, "2×SR4"),
+        (eight_lanes, lanes_of_100, 1, "2×SR4"),
+        (four_lanes, lanes_of_100, 1, ""),
+        (four_lanes, lanes_of_200, 1, "DR4"),
+        (four_lanes, lanes_of_200, 2, "DR2"),
+        (four_lanes, lanes_of_200, 4, "DR1"),
+        (eight_lanes, lanes_of_200, 1, ""),
+        // No module has the sixteen fibre pairs of four DR4 links.
+        (half_as_fast, lanes_of_200, 1, ""),
+    ] {
+        assert_eq!(host_standard(port, cage, planes), expected, "{port}; {cage}; {planes}");
+    }
+}
+
 const NICS: &[&str] = &[
     "ethernet_1g_dual",
     "ethernet_10g",

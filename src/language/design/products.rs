@@ -273,6 +273,9 @@ shape! {
         later ethernet_rate: Rate = "rate", "Highest rate of one Ethernet link.";
         #[serde(skip)]
         later infiniband_rate: Rate = "rate", "Highest rate of one InfiniBand link.";
+        #[serde(skip)]
+        optional lane_rate: Rate, "Rate of one electrical lane. With `rate`, it gives the number \
+            of lanes, which decides the cables and transceivers that fit.";
         default link_types: Words<LinkType> = "[ethernet]", "Supported link types.";
         default connectors: OwnWords = "[]", "Connector types that the port is available with.";
         default breakout: Breakouts = "[]", "Supported breakout modes.";

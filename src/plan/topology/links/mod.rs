@@ -95,7 +95,11 @@ fn is_sold_for(standard: &Standard, ends: [Socket; 2], rate: Mbps) -> bool {
         Ends::Straight => end.links == 1,
         Ends::Switches => !end.is_host,
     };
-    standard.gbps.is_none_or(|gbps| gbps * 1000 == rate) && ends.iter().all(suits)
+    // A module has at most two MPO-12 connectors, however many links share its cage.
+    let has_fibres = |end: &Socket| end.links * standard.pairs <= 2 * PAIRS;
+    standard.gbps.is_none_or(|gbps| gbps * 1000 == rate)
+        && ends.iter().all(suits)
+        && ends.iter().all(has_fibres)
 }
 
 fn plugs<'a>(

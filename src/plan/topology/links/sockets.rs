@@ -77,8 +77,11 @@ impl<'a> Socket<'a> {
             socket.vendor = nic.product.vendor.as_deref();
         }
 
-        // A NIC's port runs at its full rate on four lanes, also in a cage that has eight.
-        if cage == Some("osfp") {
+        if let Some(lane) = port.and_then(|port| port.lane_rate).map(mbps) {
+            socket.lane = lane;
+            socket.lanes = socket.lanes.min(total / lane.max(1));
+        } else if cage == Some("osfp") {
+            // A NIC's port runs at its full rate on four lanes, also in a cage that has eight.
             socket.lane = socket.lane.max(rate / 4);
             socket.lanes = if total > 400_000 || ports > 1 { 8 } else { 4 };
         }
