@@ -62,6 +62,8 @@ fn gpu_servers() -> Vec<String> {
     let names = systems.filter_map(|text| text.split_whitespace().next());
     // Gaudi also needs a driver version and an image.
     let names = names.filter(|name| !name.starts_with("gaudi"));
+    // The templates' assertions need a BF16 rate, which Rubin lacks.
+    let names = names.filter(|name| *name != "vera_rubin_tray");
     names.filter(|name| !desktops.contains(name)).map(String::from).collect()
 }
 

@@ -163,6 +163,21 @@ fn the_lane_rate_decides_the_optics() {
     }
 }
 
+#[test]
+fn a_vera_rubin_rack_has_parts_for_four_planes() {
+    let text = "use std\ncluster c { kubernetes = \"1.36\" }\n\
+        rack nvl : vera_rubin_nvl72 { height = 48U }\nrack net { height = 48U }\n\
+        fabric f : roce { attach = nvl.tray.rail, leaf = sn6600, planes = 4, congestion {}, \
+        racks = net, cables { prefer = [fibre] } }\n";
+    let bundle = build_bundle(&checked(&[("cluster.aic".into(), text.to_owned())].into()));
+    let kinds = rows(&bundle["network/links.csv"]);
+    let hosts = kinds.iter().find(|kind| kind["a_tier"] == "host").unwrap();
+
+    // Each of the 18 trays has eight NICs.
+    assert_eq!(number(hosts, "links"), f64::from(18 * 8 * 4));
+    assert_eq!(hosts["standard"], "DR1");
+}
+
 const NICS: &[&str] = &[
     "ethernet_1g_dual",
     "ethernet_10g",
