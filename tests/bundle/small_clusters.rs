@@ -346,19 +346,20 @@ fn commands_report_missing_inputs() {
     }
 }
 
-/// Each step appends its code blocks to the design from the previous steps.
 #[test]
-fn each_step_of_the_tour_compiles() {
-    let (mut design, mut steps) = (String::new(), 0);
-    let page = include_str!("../../docs/tour.md").replace("```aic +\n", "```aic\n");
-    for step in page.split("\n## ").filter(|step| step.contains("```aic\n")) {
-        design.extend(step.split("```aic\n").skip(1).filter_map(|block| block.split("```").next()));
-        steps += 1;
-        let c = checked(&with_file(&StringMap::new(), "cluster.aic", &design));
-        assert_eq!(reported(&c), [""; 0], "step {steps}");
-        build_bundle(&c);
+fn the_tutorial_has_the_design_of_both_readmes() {
+    fn design(page: &str) -> &str {
+        let (_, rest) = page.split_once("```aic\n").unwrap();
+        rest.split_once("```").unwrap().0
     }
-    assert!(steps >= 8);
+
+    let tutorial = design(include_str!("../../docs/tour.md"));
+    assert_eq!(design(include_str!("../../README.md")), tutorial);
+    assert_eq!(design(include_str!("../../README.zh-CN.md")), tutorial);
+
+    let c = checked(&with_file(&StringMap::new(), "cluster.aic", tutorial));
+    assert_eq!(reported(&c), [""; 0]);
+    build_bundle(&c);
 }
 
 /// Runs the `sh` blocks of each README. A shell function replaces Cargo.

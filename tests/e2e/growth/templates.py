@@ -41,7 +41,7 @@ def grow_serving(text, factor):
 
 
 GROWTH = {
-    "tutorial": scale(param("rack_count"), count_of("rack store")),
+    "tutorial": scale(count_of("rack train")),
     "starter": scale(count_of("host gpu")),
     "workstations": scale(count_of("host ws")),
     "training": scale(count_of("rack gpu")),
@@ -57,9 +57,8 @@ GROWTH = {
 
 
 def tutorial():
-    """The tutorial's design, without the assertion that allows only one switch."""
-    blocks = re.findall(r"```aic[ +]*\n(.*?)```", (REPOSITORY / "docs/tour.md").read_text(), re.DOTALL)
-    return re.sub(r"assert count\(compute.leaves\).*\n", "", "\n".join(blocks))
+    """The tutorial's design."""
+    return re.findall(r"```aic\n(.*?)```", (REPOSITORY / "docs/tour.md").read_text(), re.DOTALL)[0]
 
 
 def quadruple(project, name):
