@@ -472,7 +472,7 @@ fn images_go_through_the_mirror() {
         assert!(bundle[file].contains("mirror.example"), "{}", bundle[file]);
         let images = &bundle["images.csv"];
         assert!(
-            images.contains("-ubuntu24.04,mirror.example/all/nvidia/driver:580.173.02-ubuntu24.04"),
+            images.contains("-ubuntu24.04,mirror.example/all/nvidia/driver:580.196.11-ubuntu24.04"),
             "{images}"
         );
         assert!(images.contains("helm template"), "{images}");

@@ -149,7 +149,7 @@ fn rollout_of_an_upgrade_lists_the_steps_of_the_plan() {
         let first = steps.iter().find(|step| step.title != "Losses").unwrap();
         let commands = first.commands.join("\n");
         assert!(commands.contains("upgrade.yml") && commands.contains("snapshot"), "{commands}");
-        assert!(commands.contains("v1.36.4"), "{commands}");
+        assert!(commands.contains("v1.36.8"), "{commands}");
     }
 }
 

@@ -85,7 +85,7 @@ fn workloads_that_share_a_volume_need_one_group() {
 #[test]
 fn ubuntu_26_04_gets_a_driver_that_has_an_image() {
     let files = design(&[("dns =", "os = ubuntu_26_04, dns =")]);
-    assert!(build_bundle(&checked(&files)).values().any(|text| text.contains("595.91.07")));
+    assert!(build_bundle(&checked(&files)).values().any(|text| text.contains("595.112.13")));
 
     let old = with_edits(&files, &[("pool gpus {", "pool gpus { gpu { driver = \"580\" },")]);
     assert!(reported(&checked(&old)).concat().contains("no image of driver 580"));

@@ -82,9 +82,9 @@ fn a_revision_selects_the_release_of_k3s_or_rke2() {
 fn the_image_list_has_what_the_cluster_pulls() {
     let (list, gaps) = images(&example("training"));
     for image in [
-        "nvidia/driver:580.173.02-ubuntu24.04\t",
+        "nvidia/driver:580.196.11-ubuntu24.04\t",
         "gdrdrv:v2.6-ubuntu24.04\t",
-        "registry.k8s.io/kube-apiserver:v1.36.4\t",
+        "registry.k8s.io/kube-apiserver:v1.36.8\t",
         "registry.k8s.io/etcd:3.6.8-0\t",
     ] {
         assert!(list.contains(image), "{image}: {list}");
@@ -93,7 +93,7 @@ fn the_image_list_has_what_the_cluster_pulls() {
         assert!(!list.contains(unused), "{unused}");
     }
     assert!(!gaps.contains("not listed"), "{gaps}");
-    assert!(images(&with_setting("os = rhel_9")).0.contains("driver:580.173.02-rhel9\t"));
+    assert!(images(&with_setting("os = rhel_9")).0.contains("driver:580.196.11-rhel9\t"));
     assert!(images(&example("workstations")).1.contains("not listed: Also mirror the images"));
 }
 

@@ -135,9 +135,8 @@ fn the_versions_page_is_current() {
         your design.\n\n\
         ## Kubernetes versions\n\n{}\n## NVIDIA driver versions\n\n{}\n\
         ## Versions of operators and Helm charts\n\n{}\n\
-        NVIDIA's support for Network Operator 26.4 has ended. To run a maintained release, set \
-        `version` in `addon network_operator`. Upgrade a deployed cluster through each major \
-        release: 26.4, 26.7 and then 26.10. `aic` has not been tested with the later ones.\n\n\
+        An upgrade of the Network Operator must not skip a major release. From 26.4, first roll \
+        out `addon network_operator {{ version = \"26.7.1\" }}`, and then remove that line.\n\n\
         ## Versions of vLLM and SGLang\n\n{}",
         table(
             "Minor version | Patch version",

@@ -366,8 +366,8 @@ fn everyday_edits_have_a_known_impact() {
 fn version_changes_are_reported_on_every_distribution() {
     for (name, command) in some(
         [
-            ("starter", "aic-kubeadm upgrade v1.36.4 apply"),
-            ("workstations", "aic-rancher upgrade k3s server v1.36.4+k3s1"),
+            ("starter", "aic-kubeadm upgrade v1.36.8 apply"),
+            ("workstations", "aic-rancher upgrade k3s server v1.36.8+k3s1"),
             ("talos", "upgrade-k8s"),
             ("cloud", "eksctl upgrade cluster"),
         ],

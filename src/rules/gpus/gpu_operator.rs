@@ -87,5 +87,5 @@ fn unknown_branch(pool: &Pool, branch: &str) -> Diagnostic {
         .why(
             "driver images are tagged with full versions, and `aic` has no version for this branch",
         )
-        .help(format!("use a known branch ({known}) or a full version, such as `\"580.173.02\"`"))
+        .help(format!("use a known branch ({known}) or a full version, such as `\"580.196.11\"`"))
 }

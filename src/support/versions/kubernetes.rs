@@ -12,10 +12,10 @@ pub struct Kubernetes {
 /// The supported Kubernetes minor versions.
 pub const KUBERNETES: &[Kubernetes] = &[
     Kubernetes { minor: "1.33", patch: "1.33.13" },
-    Kubernetes { minor: "1.34", patch: "1.34.9" },
-    Kubernetes { minor: "1.35", patch: "1.35.9" },
-    Kubernetes { minor: "1.36", patch: "1.36.4" },
-    Kubernetes { minor: "1.37", patch: "1.37.1" },
+    Kubernetes { minor: "1.34", patch: "1.34.13" },
+    Kubernetes { minor: "1.35", patch: "1.35.12" },
+    Kubernetes { minor: "1.36", patch: "1.36.8" },
+    Kubernetes { minor: "1.37", patch: "1.37.4" },
 ];
 
 /// The day on which a minor version got its last fixes, if that was before this release of aic.
@@ -125,7 +125,7 @@ mod tests {
 
     #[test]
     fn minors_lower_to_patches() {
-        assert_eq!(kubernetes_patch("1.36"), "v1.36.4");
+        assert_eq!(kubernetes_patch("1.36"), "v1.36.8");
         assert_eq!(kubernetes_patch("1.36.2"), "v1.36.2");
         assert!(kubernetes("1.32").is_none() && kubernetes("1.360").is_none());
         assert!(Feature::Claims.is_in("1.34.2") && !Feature::Claims.is_in("v1.33"));

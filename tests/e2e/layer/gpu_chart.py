@@ -17,7 +17,7 @@ from kit.control_plane import items, kubectl
 from kit.runner import aic, sh
 
 DESIGNS = Path(__file__).resolve().with_name("designs")
-VERSIONS = {"26.7": "v26.7.0", "26.3": "v26.3.3", "25.10": "v25.10.1"}
+VERSIONS = {"26.7": "v26.7.3", "26.3": "v26.3.3", "25.10": "v25.10.1"}
 RELEASE = ["gpu-operator", "--namespace=gpu-operator"]
 VALUES = "--values=build/install/gpu-operator/values.yaml"
 

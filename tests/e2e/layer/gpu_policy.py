@@ -10,7 +10,7 @@ from project import Object, expect, helm_arguments, page_commands
 from kit.bundle import load, objects, planned_nodes
 from kit.kubernetes import pod_specs, tolerates
 
-DEFAULT_DRIVER = {"driver/enabled": True, "driver/version": "580.173.02"}
+DEFAULT_DRIVER = {"driver/enabled": True, "driver/version": "580.196.11"}
 PLUGIN_CONFIG = {"devicePlugin/config/name": "device-plugin-config"}
 MIG_CONFIG = PLUGIN_CONFIG | {"migManager/enabled": True, "migManager/config/name": "mig-parted-config"}
 

@@ -183,7 +183,7 @@ def test_upgrade_with_charts():
     # The rollout upgrades a chart, changes a workload, and deletes a namespace.
     changed = DESIGN.read_text().replace('"0.11.1"', '"0.12.0"').replace("api:1", "api:2").replace(OTHER, "")
     lab.roll_out(changed)
-    says(sh("helm", "list", "-n", "jobset-system"), "jobset-0.12.0")
+    says(sh("helm", "list", "-n", "jobset-system"), "jobset-0.13.1")
     says(json.dumps(snapshot()["deployment/shop/api"]), "api:2")
     assert not lab.exists("namespace", "web")
 

@@ -105,12 +105,14 @@ fn is_pulled(c: &Compilation, release: &Release, image: &str, documents: &Images
 }
 
 /// The tags of etcd, pause and CoreDNS by Kubernetes release. They can change in a patch release.
-/// Sources: minikube eb25dbc, constants_kubeadm_images.go; output of `kubeadm config images list`.
-const KUBEADM_TAGS: [(&str, [&str; 3]); 4] = [
+/// Source: kubernetes/kubernetes, cmd/kubeadm/app/constants/constants.go.
+const KUBEADM_TAGS: [(&str, [&str; 3]); 6] = [
     ("v1.33.13", ["3.5.24-0", "3.10", "v1.12.0"]),
     ("v1.34.3", ["3.6.5-0", "3.10.1", "v1.12.1"]),
-    ("v1.34.9", ["3.6.5-0", "3.10.1", "v1.12.1"]),
-    ("v1.36.4", ["3.6.8-0", "3.10.2", "v1.14.2"]),
+    ("v1.34.13", ["3.6.5-0", "3.10.1", "v1.12.1"]),
+    ("v1.35.12", ["3.6.6-0", "3.10.1", "v1.13.1"]),
+    ("v1.36.8", ["3.6.8-0", "3.10.2", "v1.14.2"]),
+    ("v1.37.4", ["3.7.0-0", "3.10.2", "v1.14.6"]),
 ];
 
 /// The images of kubeadm. Empty for other distributions, and if the tags are not known.

@@ -1,4 +1,4 @@
-//! KAI Scheduler. Source: its chart at v0.17.0.
+//! KAI Scheduler. Source: its chart at v0.18.13.
 
 use serde_json::json;
 
@@ -14,7 +14,8 @@ pub const OPERATOR: Operator = Operator {
     wanted: |c| for_scheduler(c, Scheduler::Kai),
     values: |c| {
         let mut values = json!({
-            "global": { "leaderElection": true },
+            "global": { "leaderElection": true, "gpuSharing": false },
+            "podgrouper": { "args": { "gangScheduleDeployment": false } },
             "defaultQueue": { "createDefaultQueue": false },
             "scheduler": {
                 "args": {
@@ -31,6 +32,8 @@ pub const OPERATOR: Operator = Operator {
     },
     reasons: |_| {
         &[
+            ("/global/gpuSharing", "Only the design's pools decide whether GPUs are shared."),
+            ("/podgrouper", "KAI starts and evicts each replica of a Deployment separately."),
             ("/defaultQueue", "Use only the design's queues, which are in kubernetes/scheduling."),
             (
                 "/scheduler/args/update-pod-eviction-condition",

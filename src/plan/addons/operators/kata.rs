@@ -1,6 +1,6 @@
 //! Kata Containers: runtime handlers that run pods in virtual machines.
 //!
-//! Values: the kata-deploy 4.0 chart from kata-containers. GPU values: docs.nvidia.com,
+//! Values: the kata-deploy 4.5 chart from kata-containers. GPU values: docs.nvidia.com,
 //! "Confidential Containers".
 
 use serde_json::{Map, Value, json};

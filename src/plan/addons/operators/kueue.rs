@@ -40,7 +40,7 @@ pub const OPERATOR: Operator = Operator {
     serves: &[Folder::Scheduling],
     existing: Some((Existing::Scheduler, "clusterqueues.kueue.x-k8s.io")),
     late_in_catalog: "ClusterQueue",
-    generated_secrets: &["kueue-webhook-server-cert"],
+    generated_secrets: &["kueue-webhook-server-cert", "kueue-visibility-server-cert"],
     ..Operator::WITHOUT_EFFECTS
 };
 
