@@ -1,6 +1,6 @@
 //! Versions of add-ons and of Kubernetes that `aic` does not pin.
 
-use crate::common::{StringMap, build_bundle, checked, reported};
+use crate::common::{StringMap, build_bundle, checked, example, reported};
 use crate::rules::spellings::LAB;
 
 fn bundle(design: String, warning: &str) -> StringMap {
@@ -28,6 +28,21 @@ fn another_version_keeps_no_pinned_image() {
     let images =
         Vec::from_iter(policy.lines().filter_map(|line| line.trim().strip_prefix("image: ")));
     assert_eq!(images, ["driver"]);
+}
+
+/// An upgrade from 26.4 must pass through this release.
+#[test]
+fn the_device_plugins_follow_the_version_of_the_network_operator() {
+    let mut files = example("amd");
+    let design = files.get_mut("cluster.aic").unwrap();
+    design.push_str("addon network_operator { version = \"26.7.1\" }\n");
+    let files = build_bundle(&checked(&files));
+
+    let objects = files.iter().filter(|(path, _)| path.starts_with("kubernetes/"));
+    let text = String::from_iter(objects.map(|(_, text)| text.as_str()));
+    assert!(text.contains("kind: NicNodePolicy"));
+    let tags = text.matches("network-operator-v").count();
+    assert_eq!(text.matches("network-operator-v26.7.1").count(), tags);
 }
 
 #[test]

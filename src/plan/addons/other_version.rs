@@ -81,7 +81,9 @@ impl Release {
             Some("ClusterPolicy" | "NVIDIADriver") if self.chart.name == GPU_OPERATOR.name => {
                 remove_operand_images(object)
             }
-            Some("NicClusterPolicy") if self.chart.name == NETWORK_OPERATOR.name => {
+            Some("NicClusterPolicy" | "NicNodePolicy")
+                if self.chart.name == NETWORK_OPERATOR.name =>
+            {
                 let (.., pinned) = NETWORK;
                 replace_field(
                     object,
