@@ -112,9 +112,9 @@ fn spans_hosts(design: &Design, workload: &Workload, pool: &Pool) -> bool {
 }
 
 pub fn template(devices: DeviceClaim) -> ResourceClaimTemplate {
-    let spec = ResourceClaimSpec { devices: Some(devices) };
+    let spec = Some(ResourceClaimSpec { devices: Some(devices) });
     ResourceClaimTemplate {
-        spec: ResourceClaimTemplateSpec { metadata: None, spec },
+        spec: Some(ResourceClaimTemplateSpec { metadata: None, spec }),
         ..Default::default()
     }
 }

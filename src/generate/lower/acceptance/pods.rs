@@ -155,7 +155,7 @@ fn daemon_set(c: &Compilation, id: PoolId, pool: &Pool, kind: &str, image: &str)
         template,
         ..Default::default()
     };
-    let set = DaemonSet { spec: Some(spec), ..Default::default() };
+    let set = DaemonSet { spec, ..Default::default() };
     documents.push(builder.namespaced(&workload.at, NAMESPACE, &workload.name, set));
     documents
 }

@@ -107,11 +107,11 @@ fn priority_level(files: &Files, level: &Level, burst: i64) -> Document {
     let limited = LimitedPriorityLevelConfiguration {
         nominal_concurrency_shares: Some(level.concurrency_shares),
         lendable_percent: Some(level.lendable_percent),
-        limit_response: Some(level.response(burst)),
+        limit_response: level.response(burst),
         ..Default::default()
     };
     let priority_level =
-        PriorityLevelConfiguration { spec: Some(limited_spec(limited)), ..Default::default() };
+        PriorityLevelConfiguration { spec: limited_spec(limited), ..Default::default() };
     files.object(level.name, None, priority_level).because(
         "/spec/limited/limitResponse/queuing/queueLengthLimit",
         format!(
@@ -136,7 +136,7 @@ fn flow_schema(files: &Files, level: &Level) -> Document {
         rules: Some(vec![level.rule()]),
     };
     files
-        .object(level.name, None, FlowSchema { spec: Some(spec), ..Default::default() })
+        .object(level.name, None, FlowSchema { spec, ..Default::default() })
         .because(
             "/spec/matchingPrecedence",
             "Match after the built-in FlowSchemas for kubelets and leader election, and before the \

@@ -15,7 +15,7 @@ pub(super) fn daemon_set(label: &str, name: &str, pod: PodSpec) -> DaemonSet {
         template: PodTemplateSpec { metadata, spec: Some(pod) },
         ..Default::default()
     };
-    DaemonSet { spec: Some(spec), ..Default::default() }
+    DaemonSet { spec, ..Default::default() }
 }
 
 /// A ConfigMap that holds one file.

@@ -117,7 +117,7 @@ fn other_host(template: &Template) -> WeightedPodAffinityTerm {
 pub fn deployment(template: &Template) -> Document {
     let w = template.workload;
     let obstacle = template.room.obstacle_to_surge;
-    let spec = Some(deployment_spec(template, obstacle.is_some()));
+    let spec = deployment_spec(template, obstacle.is_some());
     let object = template.cluster.workload_object(w, Deployment { spec, ..Default::default() });
     template.explain(explain_deployment(object, template, obstacle), "/spec/template")
 }
@@ -235,7 +235,7 @@ fn explain_packing(deployment: Document, template: &Template, packed: Packed) ->
 /// on the volume's node.
 pub fn stateful_set(template: &Template) -> Document {
     let w = template.workload;
-    let object = StatefulSet { spec: Some(set_spec(template)), ..Default::default() };
+    let object = StatefulSet { spec: set_spec(template), ..Default::default() };
     let set = template.cluster.workload_object(w, object);
     let set = set.label(NAME, &w.name).from("/spec/replicas", w.at.set("replicas"));
     template.explain(explain_set(set), "/spec/template")

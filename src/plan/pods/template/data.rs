@@ -68,13 +68,13 @@ impl Template<'_> {
             let items = self.workload.files.iter().enumerate().map(|(index, path)| KeyToPath {
                 key: file_key(index),
                 path: path.clone(),
-                mode: None,
+                ..Default::default()
             });
             let source = ConfigMapVolumeSource {
                 name,
                 items: Some(items.collect()),
                 default_mode: Some(0o555),
-                optional: None,
+                ..Default::default()
             };
             (PROJECT, Volume { config_map: Some(source), ..Default::default() })
         });

@@ -188,7 +188,7 @@ fn ephemeral(design: &Design, volume: &design::Volume, class: Option<String>) ->
 }
 
 pub(super) fn memory(name: &str, medium: String, size_limit: Option<Quantity>) -> Volume {
-    let source = EmptyDirVolumeSource { medium: Some(medium), size_limit };
+    let source = EmptyDirVolumeSource { medium: Some(medium), size_limit, ..Default::default() };
     Volume { name: name.to_owned(), empty_dir: Some(source), ..Default::default() }
 }
 

@@ -64,12 +64,12 @@ pub(super) fn cron_job(ctx: &GatewayRoutes) -> Option<Document> {
 }
 
 fn pod(ctx: &GatewayRoutes, secret: &str) -> PodSpec {
-    let file = KeyToPath { key: "tls.crt".into(), path: "tls.crt".into(), mode: None };
+    let file = KeyToPath { key: "tls.crt".into(), path: "tls.crt".into(), ..Default::default() };
     let source = SecretVolumeSource {
         secret_name: Some(secret.into()),
         items: Some(vec![file]),
         optional: Some(true),
-        default_mode: None,
+        ..Default::default()
     };
     let security = PodSecurityContext {
         run_as_non_root: Some(true),

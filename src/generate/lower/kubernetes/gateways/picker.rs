@@ -121,11 +121,12 @@ fn deployment(ctx: &GatewayRoutes, workload: &Workload) -> Deployment {
         template,
         ..Default::default()
     };
-    Deployment { spec: Some(spec), ..Default::default() }
+    Deployment { spec, ..Default::default() }
 }
 
 fn container(workload: &Workload) -> Container {
-    let grpc = Some(GRPCAction { port: HEALTH, service: Some("inference-extension".into()) });
+    let service = Some("inference-extension".into());
+    let grpc = Some(GRPCAction { port: HEALTH, service, ..Default::default() });
     let requests = Some(amounts(crate::plan::addons::pods::PICKER_REQUESTS));
     Container {
         args: Some(vec![

@@ -25,7 +25,7 @@ fn class() -> DeviceClass {
         cel_selector("device.attributes[\"dra.net\"].rdma == true"),
     ];
     DeviceClass {
-        spec: DeviceClassSpec { selectors: Some(selectors), ..Default::default() },
+        spec: Some(DeviceClassSpec { selectors: Some(selectors), ..Default::default() }),
         ..Default::default()
     }
 }

@@ -85,7 +85,7 @@ fn container(script: &str, groups: &[&str]) -> Container {
 fn volumes() -> Vec<Volume> {
     let named = |name: &str| Volume { name: name.into(), ..Default::default() };
     let item = |key: &str, path: &str| {
-        Some(vec![KeyToPath { key: key.into(), path: path.into(), mode: None }])
+        Some(vec![KeyToPath { key: key.into(), path: path.into(), ..Default::default() }])
     };
 
     let monitors = ConfigMapVolumeSource {
