@@ -51,6 +51,19 @@ fn objects_satisfy_their_published_schemas() {
     assert!(kinds >= 60, "{kinds} kinds");
 }
 
+#[test]
+fn each_kubernetes_version_has_its_own_schemas() {
+    let pod = serde_json::json!({
+        "apiVersion": "v1", "kind": "Pod", "metadata": { "name": "a" },
+        "spec": {
+            "containers": [{ "name": "a", "image": "a" }],
+            "volumes": [{ "name": "a", "emptyDir": { "mode": 448 } }]
+        }
+    });
+    let accepted = [36, 37, 38].map(|minor| table().validate(&pod, minor).is_empty());
+    assert_eq!(accepted, [false, true, true]);
+}
+
 /// Checks the kubelet validation rules that apply to a single document.
 #[test]
 fn kubelet_configurations_satisfy_the_kubelet() {

@@ -119,8 +119,8 @@ impl<'a> Table<'a> {
 
     /// Whether a line applies to this minor version. A line without a version applies to all.
     fn applies_to(&self, line: &Line, minor: u32) -> bool {
-        let line_minor = line.flags.split(' ').find_map(self::minor);
-        line_minor.is_none_or(|line_minor| Some(&line_minor) == self.nearest(minor))
+        let mut listed = line.flags.split(' ').filter_map(self::minor).peekable();
+        listed.peek().is_none() || listed.any(|listed| Some(&listed) == self.nearest(minor))
     }
 
     fn nearest(&self, minor: u32) -> Option<&u32> {
@@ -182,18 +182,20 @@ mod tests {
 
     const TEXT: &str = "# https://github.com/kubernetes/kubernetes 1.35 (OpenAPI)\n\
         # https://github.com/kubernetes/kubernetes 1.36 (OpenAPI)\n\
+        # https://github.com/kubernetes/kubernetes 1.37 (OpenAPI)\n\
         a.io/v1/A\tNamespaced stored\t{\"type\":\"object\",\
         \"x-kubernetes-embedded-resource\":true,\"properties\":{\"spec\":{\"$ref\":\"spec-1\"}}}\n\
         a.io/v1beta1/A\tNamespaced unserved\t{}\n\
         spec-1\t{\"type\":\"object\",\"properties\":{\"name\":{\"type\":\"string\"}}}\n\
         v1/B\tCluster 1.35\t{\"type\":\"object\"}\n\
-        v1/B\tCluster 1.36\t{}\n\
+        v1/B\tCluster 1.36 1.37\t{}\n\
         apps/v1/C\tNamespaced\t{}\n";
 
     #[test]
     fn kinds_are_found_by_version_and_minor() {
         let table = Table::read([TEXT]);
         assert_eq!(table.kind("v1", "B", 36).unwrap().schema, &json!({}));
+        assert_eq!(table.kind("v1", "B", 37).unwrap().schema, &json!({}));
         assert_eq!(table.kind("v1", "B", 30).unwrap().schema, &json!({ "type": "object" }));
         let object = |api: &str, kind: &str| json!({ "apiVersion": api, "kind": kind });
         assert_eq!(

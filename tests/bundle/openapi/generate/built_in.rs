@@ -1,5 +1,5 @@
-//! Reads the built-in kinds from the Kubernetes OpenAPI documents. The newest minor version uses
-//! OpenAPI v2. The previous minor version uses v3, which also includes defaults.
+//! Reads the built-in kinds from the Kubernetes OpenAPI documents. The oldest minor version uses
+//! OpenAPI v3, which also includes defaults. The later minor versions use v2.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -10,8 +10,15 @@ use serde_json::{Map, Value, json};
 
 use super::{Kind, fields_of, object, strip_annotations};
 
+const OLDEST: &str = "1.35";
+const LATER: [&str; 3] = ["1.36", "1.37", "1.38"];
+
 /// The sources of the OpenAPI documents.
-pub const SOURCES: [&str; 2] = [
+pub const SOURCES: [&str; 4] = [
+    "https://github.com/kubernetes/kubernetes 1.38 (OpenAPI v2 of v1.38.0, in k3s-io/kubernetes \
+    at bc998a1c03da)",
+    "https://github.com/kubernetes/kubernetes 1.37 (OpenAPI v2 of v1.37.4, in k3s-io/kubernetes \
+    at f1f5c455cad3)",
     "https://github.com/kubernetes/kubernetes 1.36 (OpenAPI v2 of release-1.36, in \
     kubernetes-client/javascript at 072811b3615b)",
     "https://github.com/kubernetes/kubernetes 1.35 (OpenAPI v3, in \
@@ -25,66 +32,102 @@ fn read(path: &Path) -> Value {
     serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
 }
 
-/// Returns the kinds of both minor versions, and the schemas of the newer version.
+/// The scope of each group and kind.
+type Scopes = BTreeMap<(String, String), &'static str>;
+
+/// The OpenAPI document of a minor version.
+struct Release {
+    minor: &'static str,
+    definitions: Definitions,
+    scopes: Scopes,
+}
+
+/// A schema that some minor versions share.
+struct Variant {
+    scope: &'static str,
+    minors: BTreeSet<&'static str>,
+    schema: Value,
+}
+
+/// Returns the kinds of all minor versions, and the schemas of the newest version.
 pub fn kinds(dir: &Path) -> (Vec<Kind>, Definitions) {
-    let swagger = read(&dir.join("swagger-1.36.json"));
-    let (mut newer, mut older) =
-        (swagger["definitions"].as_object().unwrap().clone(), Definitions::new());
-    let mut known = BTreeSet::new();
-    for entry in std::fs::read_dir(dir.join("v3-1.35")).unwrap() {
+    let mut oldest = Definitions::new();
+    let mut oldest_apis = BTreeSet::new();
+    for entry in std::fs::read_dir(dir.join(format!("v3-{OLDEST}"))).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_stem().unwrap().to_string_lossy().into_owned();
-        known.insert(
+        oldest_apis.insert(
             name.trim_start_matches("apis__").trim_start_matches("api__").replace("__", "/"),
         );
-        older.extend(read(&path)["components"]["schemas"].as_object().unwrap().clone());
+        oldest.extend(read(&path)["components"]["schemas"].as_object().unwrap().clone());
     }
-    take_defaults(&older, &mut newer);
-    [&mut older, &mut newer].into_iter().for_each(add_validation);
-    let scopes = scopes(&swagger["paths"]);
-    let mut schemas: BTreeMap<String, Vec<(&str, &str, Value)>> = BTreeMap::new();
-    for (minor, definitions) in [("1.35", &older), ("1.36", &newer)] {
-        for definition in definitions.values() {
-            for id in definition["x-kubernetes-group-version-kind"].as_array().into_iter().flatten()
-            {
-                let text = |name: &str| id[name].as_str().unwrap();
-                let api = format!("{}/{}", text("group"), text("version"))
-                    .trim_start_matches('/')
-                    .to_owned();
-                // Skip kinds without an API path, such as lists and options.
-                let Some(scope) = scopes.get(&(text("group").to_owned(), text("kind").to_owned()))
-                else {
-                    continue;
-                };
-                let mut minors = minor;
-                // The files of the older minor version omit some stable API versions.
-                if !known.contains(&api) && !api.contains("alpha") && !api.contains("beta") {
-                    minors = "";
-                }
-                let schema = object(strip_annotations(&structural(definitions, definition)));
-                let versions = schemas.entry(format!("{api}/{}", text("kind"))).or_default();
-                match versions.iter_mut().find(|(_, _, known)| *known == schema) {
-                    Some((_, minors, _)) => *minors = "",
-                    None => versions.push((scope, minors, schema)),
-                }
+
+    let mut releases = Vec::from(LATER.map(|minor| read_release(dir, minor, &oldest)));
+    let scopes = releases[0].scopes.clone();
+    releases.insert(0, Release { minor: OLDEST, definitions: oldest, scopes });
+
+    let mut variants = BTreeMap::new();
+    for release in &mut releases {
+        add_validation(&mut release.definitions);
+        add_variants(release, &oldest_apis, &mut variants);
+    }
+
+    let mut kinds = Vec::new();
+    for (name, all) in variants {
+        for Variant { scope, minors, schema } in all {
+            let mut about = vec![scope];
+            if minors.len() < releases.len() {
+                about.extend(minors);
+            }
+            let (project, name) = ("kubernetes".into(), name.clone());
+            kinds.push(Kind { project, name, about: about.join(" "), schema });
+        }
+    }
+    (kinds, releases.pop().unwrap().definitions)
+}
+
+fn read_release(dir: &Path, minor: &'static str, oldest: &Definitions) -> Release {
+    let swagger = read(&dir.join(format!("swagger-{minor}.json")));
+    let mut definitions = swagger["definitions"].as_object().unwrap().clone();
+    take_defaults(oldest, &mut definitions);
+    Release { minor, definitions, scopes: scopes(&swagger["paths"]) }
+}
+
+/// Adds the schemas of a release to `variants`, by `apiVersion/kind`.
+fn add_variants(
+    release: &Release,
+    oldest_apis: &BTreeSet<String>,
+    variants: &mut BTreeMap<String, Vec<Variant>>,
+) {
+    for definition in release.definitions.values() {
+        for id in definition["x-kubernetes-group-version-kind"].as_array().into_iter().flatten() {
+            let text = |name: &str| id[name].as_str().unwrap();
+            let api = format!("{}/{}", text("group"), text("version"));
+            let api = api.trim_start_matches('/');
+
+            // Skip kinds without an API path, such as lists and options.
+            let key = (text("group").to_owned(), text("kind").to_owned());
+            let Some(&scope) = release.scopes.get(&key) else { continue };
+
+            // The files of the oldest minor version omit some stable API versions.
+            let mut minors = BTreeSet::from([release.minor]);
+            let is_stable = !api.contains("alpha") && !api.contains("beta");
+            if release.minor == LATER[0] && is_stable && !oldest_apis.contains(api) {
+                minors.insert(OLDEST);
+            }
+
+            let schema = object(strip_annotations(&structural(&release.definitions, definition)));
+            let all = variants.entry(format!("{api}/{}", text("kind"))).or_default();
+            match all.iter_mut().find(|known| known.schema == schema) {
+                Some(known) => known.minors.extend(minors),
+                None => all.push(Variant { scope, minors, schema }),
             }
         }
     }
-    let kind = |name: &str, (scope, minors, schema)| Kind {
-        project: "kubernetes".into(),
-        name: name.into(),
-        about: format!("{scope} {minors}").trim_end().into(),
-        schema,
-    };
-    let kinds = schemas
-        .into_iter()
-        .flat_map(|(name, versions)| versions.into_iter().map(move |version| kind(&name, version)))
-        .collect();
-    (kinds, newer)
 }
 
 /// Derives the scope of each group and kind from the API path that creates it.
-fn scopes(paths: &Value) -> BTreeMap<(String, String), &'static str> {
+fn scopes(paths: &Value) -> Scopes {
     let mut out = BTreeMap::new();
     for (path, methods) in paths.as_object().unwrap() {
         let id = &methods["post"]["x-kubernetes-group-version-kind"];
@@ -146,6 +189,16 @@ fn is_zero(value: &Value) -> bool {
         || *value == json!(0)
 }
 
+/// Types whose fields are not validated. The last three contain themselves, so they cannot be
+/// inlined.
+const OPAQUE: [&str; 5] = [
+    "RawExtension",
+    "FieldsV1",
+    "JSONSchemaProps",
+    "CompositePodGroupTemplate",
+    "ConditionsAwareDecision",
+];
+
 /// Converts an OpenAPI definition to a structural schema and inlines its references.
 pub fn structural(definitions: &Definitions, schema: &Value) -> Value {
     if let Some(name) = schema["$ref"].as_str().or_else(|| schema["allOf"][0]["$ref"].as_str()) {
@@ -153,7 +206,7 @@ pub fn structural(definitions: &Definitions, schema: &Value) -> Value {
         let mut named = match name.rsplit('.').next().unwrap() {
             "IntOrString" => json!({ "x-kubernetes-int-or-string": true }),
             "Quantity" => quantity(),
-            "RawExtension" | "FieldsV1" | "JSONSchemaProps" => {
+            short if OPAQUE.contains(&short) => {
                 json!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true })
             }
             "JSON" => json!({ "x-kubernetes-preserve-unknown-fields": true }),
@@ -227,7 +280,7 @@ fn add_enum_values(name: &str, description: &str, field: &mut Value) {
     let is_string = field["type"] == "string"
         && field["format"].is_null()
         && field["enum"].is_null()
-        && !description.starts_with("Node address type");
+        && !description.to_lowercase().contains("node address type");
     if is_string && let Some(values) = prose.or_else(|| parse_enum_values(description)) {
         field["enum"] = values.into_iter().chain([String::new()]).collect();
     }
