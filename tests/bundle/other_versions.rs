@@ -1,5 +1,7 @@
 //! Versions of add-ons and of Kubernetes that `aic` does not pin.
 
+use aic::internal::base::Severity;
+
 use crate::common::{StringMap, build_bundle, checked, example, reported};
 use crate::rules::spellings::LAB;
 
@@ -53,6 +55,22 @@ fn a_newer_kubernetes_gets_a_complete_release_number() {
             files.values().any(|text| text.contains(&format!("kubernetesVersion: {release}\n")))
         );
     }
+}
+
+fn with_cluster(settings: &str) -> StringMap {
+    [("cluster.aic".to_owned(), LAB.replace("kubernetes = \"1.36\"", settings))].into()
+}
+
+fn version_findings(files: &StringMap) -> Vec<Severity> {
+    let c = checked(files);
+    c.diagnostics.iter().filter(|d| d.code == "AIC1403").map(|d| d.severity).collect()
+}
+
+#[test]
+fn only_kubeadm_has_kubernetes_1_38() {
+    assert!(version_findings(&with_cluster("kubernetes = \"1.38\"")).is_empty());
+    let k3s = with_cluster("kubernetes = \"1.38\", distribution = k3s");
+    assert_eq!(version_findings(&k3s), [Severity::Warning]);
 }
 
 #[test]

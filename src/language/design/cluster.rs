@@ -8,7 +8,7 @@ use crate::language::schema::{Models, Type, model};
 shape! {
     #[derive(Default)]
     Cluster = "cluster", "The Kubernetes cluster. A design declares exactly one." {
-        required kubernetes: Version, "Kubernetes minor version, 1.33 to 1.37, with an optional \
+        required kubernetes: Version, "Kubernetes minor version, 1.33 to 1.38, with an optional \
             patch version. For k3s and RKE2, a revision can follow, as in `1.36.4+k3s2`.";
         default distribution: Distribution = "kubeadm", "Kubernetes distribution or managed \
             service.";

@@ -1,8 +1,10 @@
-use crate::language::design::{Capability, Cluster, Component, Design};
+use crate::language::design::{Capability, Cluster, Component, Design, Distribution};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::names::nearest;
 use crate::support::base::{Diagnostic, Report, Severity};
-use crate::support::versions::{KUBERNETES, end_of_life, is_release, kubernetes};
+use crate::support::versions::{
+    KUBERNETES, awaits_distributions, end_of_life, is_release, kubernetes,
+};
 
 pub static RULE: Rule = Rule {
     code: "AIC1403",
@@ -29,7 +31,29 @@ fn check(cx: &Context, report: &mut Report) {
     }
     report.extend(invalid_patch(cluster));
     report.extend(foreign_revision(cluster));
+    report.extend(unreleased(cluster));
     report.extend(unmaintained(cx.design));
+}
+
+/// AIC1407 checks the releases of OpenShift.
+fn unreleased(cluster: &Cluster) -> Option<Diagnostic> {
+    let distribution = cluster.distribution;
+    let is_unknown = cluster.sound
+        && awaits_distributions(&cluster.kubernetes)
+        && !cluster.supplier(Component::Kubernetes).is_owner()
+        && distribution != Distribution::Kubeadm
+        && !distribution.has(Capability::OwnInstaller);
+    if !is_unknown {
+        return None;
+    }
+
+    let message =
+        format!("`aic` knows no release of {distribution} with Kubernetes 1.{}", cluster.minor());
+    let release = crate::support::versions::kubernetes_patch(&cluster.kubernetes);
+    let warning = Diagnostic::warning(RULE.code, message)
+        .at(cluster.at.field("kubernetes"), format!("the bundle uses {release}"))
+        .help(format!("check that {distribution} offers this version, or use an older one"));
+    Some(warning)
 }
 
 /// Providers and OpenShift have their own support periods.

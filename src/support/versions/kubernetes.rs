@@ -16,6 +16,7 @@ pub const KUBERNETES: &[Kubernetes] = &[
     Kubernetes { minor: "1.35", patch: "1.35.12" },
     Kubernetes { minor: "1.36", patch: "1.36.8" },
     Kubernetes { minor: "1.37", patch: "1.37.4" },
+    Kubernetes { minor: "1.38", patch: "1.38.0" },
 ];
 
 /// The day on which a minor version got its last fixes, if that was before this release of aic.
@@ -26,6 +27,12 @@ pub(crate) fn end_of_life(version: &str) -> Option<&'static str> {
         34 => Some("2026-10-27"),
         _ => None,
     }
+}
+
+/// Whether only kubeadm is known to have this minor version. Source: the tags of k3s and RKE2,
+/// which are still release candidates.
+pub(crate) fn awaits_distributions(version: &str) -> bool {
+    minor(version) == Some(38)
 }
 
 /// Looks up the supported minor version for a string such as `1.36` or `1.36.4`.

@@ -106,13 +106,14 @@ fn is_pulled(c: &Compilation, release: &Release, image: &str, documents: &Images
 
 /// The tags of etcd, pause and CoreDNS by Kubernetes release. They can change in a patch release.
 /// Source: kubernetes/kubernetes, cmd/kubeadm/app/constants/constants.go.
-const KUBEADM_TAGS: [(&str, [&str; 3]); 6] = [
+const KUBEADM_TAGS: [(&str, [&str; 3]); 7] = [
     ("v1.33.13", ["3.5.24-0", "3.10", "v1.12.0"]),
     ("v1.34.3", ["3.6.5-0", "3.10.1", "v1.12.1"]),
     ("v1.34.13", ["3.6.5-0", "3.10.1", "v1.12.1"]),
     ("v1.35.12", ["3.6.6-0", "3.10.1", "v1.13.1"]),
     ("v1.36.8", ["3.6.8-0", "3.10.2", "v1.14.2"]),
     ("v1.37.4", ["3.7.0-0", "3.10.2", "v1.14.6"]),
+    ("v1.38.0", ["3.7.3-0", "3.10.2", "v1.15.0"]),
 ];
 
 /// The images of kubeadm. Empty for other distributions, and if the tags are not known.
