@@ -74,6 +74,13 @@ fn only_kubeadm_has_kubernetes_1_38() {
 }
 
 #[test]
+fn only_a_new_cluster_gets_a_warning_for_the_end_of_life() {
+    let new = with_cluster("kubernetes = \"1.34\"");
+    assert_eq!(version_findings(&new), [Severity::Warning]);
+    assert_eq!(version_findings(&crate::topology::lock::locked(&new)), [Severity::Advice]);
+}
+
+#[test]
 fn a_kubernetes_version_names_one_release() {
     let is_reported = |version: &str| {
         let c = checked(&[("cluster.aic".to_owned(), LAB.replace("1.36", version))].into());

@@ -251,9 +251,12 @@ pub fn checked_fully(files: &StringMap) -> Compilation {
     aic::check(files, "cluster.aic", Options::default(), &Default::default()).compilation
 }
 
-/// Errors and warnings, each as `AIC1802 compute.csv:17: message`.
+/// Errors and warnings, each as `AIC1802 compute.csv:17: message`. The designs of labs and real
+/// sites keep their version of Kubernetes, so its end of life is left out.
 pub fn reported(c: &Compilation) -> Vec<String> {
-    let all = c.diagnostics.iter().filter(|diagnostic| diagnostic.severity != Severity::Advice);
+    let all = c.diagnostics.iter().filter(|diagnostic| {
+        diagnostic.severity != Severity::Advice && !diagnostic.message.contains("its end of life")
+    });
     all.map(|diagnostic| {
         format!(
             "{} {}: {}",

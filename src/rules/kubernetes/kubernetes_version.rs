@@ -68,10 +68,12 @@ fn unmaintained(design: &Design) -> Option<Diagnostic> {
 
     let day = end_of_life(&cluster.kubernetes)?;
 
+    // A deployed cluster cannot choose its version freely.
+    let severity = if design.lock.exists { Severity::Advice } else { Severity::Warning };
     let message = format!("Kubernetes 1.{} reached its end of life on {day}", cluster.minor());
     Some(
         RULE.diagnostic_at(cluster.at.field("kubernetes"), message)
-            .with_severity(Severity::Advice)
+            .with_severity(severity)
             .why("it gets no security fixes")
             .help("use a newer version; a running cluster upgrades one minor version at a time"),
     )

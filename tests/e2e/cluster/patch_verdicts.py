@@ -90,7 +90,7 @@ def install(designs: dict[str, str]) -> None:
     bundles: list[Json] = []
     for level, design in designs.items():
         Path("cluster.aic").write_text(design)
-        assert "no errors, no warnings" in aic("check", "cluster.aic"), level
+        assert "no errors, no warnings" in aic("check", "cluster.aic", "--allow", "AIC1403"), level
 
         Path("cluster.aic").write_text(design.removesuffix(PATCH))
         aic("build", "cluster.aic", "-o", level)
