@@ -71,6 +71,13 @@ fn adaptive_routing_gets_400g_links() {
 }
 
 #[test]
+fn spectrum_x_settings_name_the_platform() {
+    let files = with_file(&StringMap::new(), "cluster.aic", include_str!("../data/spectrum-x.aic"));
+    let templates = build_file(&checked(&files), "kubernetes/rails/nic-templates.yaml");
+    assert!(templates.contains("version: RA2.4\n      platformType: h100\n"), "{templates}");
+}
+
+#[test]
 fn unbonded_ports_give_no_redundancy() {
     let plan: Value =
         serde_json::from_str(&build_file(&compile("spare-port", &[]), "plan.json")).unwrap();

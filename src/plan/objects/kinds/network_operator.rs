@@ -83,7 +83,7 @@ parts! {
     Roce { enabled: bool, qos: Option<Qos> }
     Qos { trust: &'static str, pfc: String, tos: i64 }
     SpectrumX {
-        enabled: bool, version: &'static str, overlay: &'static str,
+        enabled: bool, version: &'static str, platform_type: String, overlay: &'static str,
         multiplane_mode: Option<&'static str>, number_of_planes: Option<i64>
     }
     SecondaryNetwork { cni_plugins: Option<Image>, multus: Option<Image>, ipoib: Option<Image> }

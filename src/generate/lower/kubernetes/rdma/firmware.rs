@@ -1,5 +1,5 @@
 //! Generates NIC firmware settings for the NIC Configuration Operator, with one template per pool
-//! and NIC type. Sources: docs.nvidia.com, Network Operator 26.4, "NIC Firmware Configuration" and
+//! and NIC type. Sources: docs.nvidia.com, Network Operator 26.10, "NIC Firmware Configuration" and
 //! "NVIDIA Spectrum-X NIC Configuration".
 
 use super::super::super::kinds::network_operator::{
@@ -53,7 +53,7 @@ fn template(group: &PoolRails, rail: &Rail, kind: &str) -> Document {
 
 fn parameters(rail: &Rail, kind: &str) -> NicTemplate {
     let functions = rail.rdma.mode.functions().unwrap_or(0);
-    let spectrum = if functions == 1 { spectrum_x(rail.fabric(), kind) } else { None };
+    let spectrum = if functions == 1 { spectrum_x(rail, kind) } else { None };
     let is_roce = !rail.infiniband() && spectrum.is_none();
     let notifications = ["CNP_DSCP_P1", "CNP_DSCP_P2"].map(|name| Setting { name, value: "48" });
     NicTemplate {
@@ -104,17 +104,24 @@ fn explain(template: Document) -> Document {
         .because_if_set(
             "/spec/template/spectrumXOptimized",
             "The NIC must handle packets that adaptive routing reorders, and use the same \
-            congestion control as the switches.",
+            congestion control as the switches. Apply NVIDIA's Spectrum-X profile ConfigMap first.",
         )
 }
 
 /// The SuperNIC settings for a fabric with adaptive routing.
-fn spectrum_x(fabric: &Fabric, kind: &str) -> Option<SpectrumX> {
+fn spectrum_x(rail: &Rail, kind: &str) -> Option<SpectrumX> {
+    let fabric = rail.fabric();
     fabric.congestion().filter(|c| c.adaptive_routing && SUPERNICS.contains(&kind))?;
+
+    // NVIDIA names a platform after its GPU family, such as `h100`, `gb300` or `rtx`.
+    let gpu = *rail.input.design().gpu_models(rail.pool).first()?;
+    let family = gpu.name.split('_').next()?;
+
     let mode = multiplane_mode(fabric);
     Some(SpectrumX {
         enabled: true,
-        version: "RA2.2",
+        version: "RA2.4",
+        platform_type: family.to_owned(),
         overlay: "none",
         multiplane_mode: mode,
         number_of_planes: mode.map(|_| fabric.planes),
