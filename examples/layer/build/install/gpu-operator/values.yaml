@@ -1,6 +1,6 @@
 driver:
   # The images of the workloads were checked against this driver.
-  version: "580.173.02"
+  version: "580.196.11"
   kernelModuleType: open
   # A driver upgrade deletes every GPU pod on the node, so start it by hand.
   upgradePolicy:

@@ -1,7 +1,7 @@
 # Pin the image, because the chart defaults to a staging tag.
 image:
   repository: registry.k8s.io/jobset/jobset
-  tag: v0.12.0
+  tag: v0.13.1
   pullPolicy: IfNotPresent
 controller:
   replicas: 1

@@ -11,7 +11,7 @@ controllerManager:
     # Pin the image, because the chart defaults to a staging tag.
     image:
       repository: registry.k8s.io/kueue/kueue
-      tag: v0.19.2
+      tag: v0.21.2
       pullPolicy: IfNotPresent
     resources:
       requests:

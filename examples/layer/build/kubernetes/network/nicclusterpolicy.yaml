@@ -27,17 +27,17 @@ spec:
   nvIpam:
     repository: nvcr.io/nvidia/mellanox
     image: nvidia-k8s-ipam
-    version: network-operator-v26.4.1
+    version: network-operator-v26.10.1
     imagePullSecrets: []
     enableWebhook: false
   secondaryNetwork:
     cniPlugins:
       repository: nvcr.io/nvidia/mellanox
       image: plugins
-      version: network-operator-v26.4.1
+      version: network-operator-v26.10.1
       imagePullSecrets: []
     multus:
       repository: nvcr.io/nvidia/mellanox
       image: multus-cni
-      version: network-operator-v26.4.1
+      version: network-operator-v26.10.1
       imagePullSecrets: []
