@@ -31,6 +31,12 @@ metadata: {{ name: first }}
 spec:
   {name}: {secret}
   logins: [{{ key: {secret} }}]
+---
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {{ name: mine }}
+provisioner: example.com/disk
+parameters: {{ {name}: {secret} }}
 "
     );
     let test = "[[case]]\nname = \"all\"\nexpect = \"any\"\nassert = ['passed == \"none\"']\n";
@@ -74,7 +80,8 @@ fn design(name: &str, secret: &str, setting: u32) -> String {
         volume data {{ storage = share, size = 1GB, access = read_write_many }}
         addon registry {{ chart = "zot", repository = "https://example.com/charts"
             version = "1.0.0", values {{ {name} = "{secret}", all = ["{secret}"] }} }}
-        pool others {{ hosts = cpu, os {{ files {{ "/etc/{name}.json" = "settings.json" }} }} }}
+        pool others {{ hosts = cpu, os {{ kernel_args = ["rd.iscsi.password={secret}"]
+            files {{ "/etc/{name}.json" = "settings.json" }} }} }}
         "#
     )
 }

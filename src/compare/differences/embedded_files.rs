@@ -6,9 +6,13 @@ use serde_json::{Map, Value};
 /// Where a MachineConfig and a Butane file list the files of a host.
 const LISTS: [&str; 2] = ["/spec/config/storage/files", "/storage/files"];
 
-/// Whether `aic` writes the host file at `path`. The user's `os.files` cannot have such a name.
+/// Whether `aic` writes the host file at `path`.
 pub(crate) fn is_generated(path: &str) -> bool {
-    path.contains("-aic.") || path.starts_with("/usr/local/bin/aic-")
+    path.contains("-aic.") || path.starts_with("/usr/local/bin/aic-") || path == "/etc/chrony.conf"
+}
+
+pub(crate) fn is_generated_unit(name: &str) -> bool {
+    name.starts_with("aic-") || name == "var-lib-etcd.mount"
 }
 
 /// The document with a map from path to text in place of its list of files, if it has one.

@@ -12,6 +12,7 @@ use super::subject::Subject;
 use crate::compare::reading::host_of;
 use crate::k8s::manifests::bundled::{self, Object};
 use crate::k8s::manifests::identity::ObjectId;
+use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::parallel;
 
 /// Returns a name such as `Deployment chat/chat`. Returns `None` for YAML that is not a Kubernetes
@@ -229,6 +230,12 @@ pub fn kind_of(value: &Value) -> &str {
 pub(crate) fn source_of(object: &Value) -> Option<&str> {
     let mut annotations = object["metadata"]["annotations"].as_object()?.iter();
     annotations.find(|(key, _)| key.ends_with("/source"))?.1.as_str()
+}
+
+/// Whether a document is from a manifest of the user. Each generated one names its workload.
+pub(crate) fn is_copied(file: &str, document: &Value) -> bool {
+    let is_generated = source_of(document).is_some_and(|source| source.starts_with("workload."));
+    BundlePath(file).workload().is_some() && !is_generated
 }
 
 /// Maps the new name of each renamed object to its old name. An object is renamed if it is the only

@@ -468,11 +468,18 @@ fn add_route<'a>(
     }
 }
 
+/// A header or a query parameter can carry a credential, unless it selects a model.
+fn condition(pair: &Value) -> String {
+    let (name, value) = (text(&pair["name"]), text(&pair["value"]));
+    match name.to_lowercase().contains("model") {
+        true => format!("{name}={value}"),
+        false => format!("{name}=({})", super::checksum(value)),
+    }
+}
+
 fn request(host: &str, matcher: &Value) -> Request {
     let pairs = items(&matcher["headers"]).iter().chain(items(&matcher["queryParams"]));
-    let mut conditions = Vec::from_iter(
-        pairs.map(|pair| format!("{}={}", text(&pair["name"]), text(&pair["value"]))),
-    );
+    let mut conditions = Vec::from_iter(pairs.map(condition));
     conditions.extend(matcher.get("method").map(Value::to_string));
 
     let path = &matcher["path"];

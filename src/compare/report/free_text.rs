@@ -1,11 +1,15 @@
 //! Finds the places of an object that take any text, and hides that text.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
 use serde_json::Value;
 
 use crate::compare::differences::embedded_files;
 use crate::compare::impact::amount;
 use crate::language::design::catalog::KINDS;
 use crate::support::base::redact;
+use crate::support::base::text::regex;
 
 /// Who wrote an object, or its changed part.
 #[derive(Clone, Copy, PartialEq)]
@@ -92,6 +96,8 @@ fn is_free_text(kind: &str, author: Author, keys: &[&str], value: &Value) -> boo
             is_of_user && !key.is_empty() && !KNOWN_ATTRIBUTES.contains(key)
         }
         [.., "storage", "files", path] => !embedded_files::is_generated(path),
+        [.., "units" | "dropins", name, "contents"] => !embedded_files::is_generated_unit(name),
+        ["staticPodURL" | "staticPodURLHeader", ..] => true,
         _ => false,
     }
 }
@@ -136,6 +142,20 @@ pub(super) fn mount_options(text: &str, side: &str) -> String {
     shown.join(",")
 }
 
+/// Lines of kernel arguments or sysctls. A few of them, such as `rd.iscsi.password`, take a secret.
+pub(super) fn host_settings(text: &str, side: &str) -> String {
+    static SETTING: LazyLock<Regex> = LazyLock::new(|| regex(r"([\w.-]+)( ?= ?)\S+"));
+
+    let hidden = SETTING.replace_all(text, |found: &regex::Captures| {
+        let (whole, [name, equals]) = found.extract();
+        match redact::is_credential_name(name) {
+            true => format!("{name}{equals}{}", placeholder(side)),
+            false => whole.to_owned(),
+        }
+    });
+    hidden.into_owned()
+}
+
 /// Hides each string of a value whose fields `aic` does not know, except for images and names.
 pub(super) fn hide_unknown(keys: &[&str], value: &mut Value, side: &str) {
     let is_shown = match &mut *value {
@@ -162,7 +182,7 @@ pub(super) fn hide_unknown(keys: &[&str], value: &mut Value, side: &str) {
 fn is_name(keys: &[&str]) -> bool {
     matches!(
         keys,
-        ["kind" | "apiVersion"]
+        ["kind" | "apiVersion" | "namespace"]
             | ["metadata", "name" | "namespace"]
             | [.., "image" | "model" | "storageClass" | "storageClassName"]
             | [.., "image", "registry" | "repository" | "tag"]

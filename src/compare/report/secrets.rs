@@ -102,6 +102,9 @@ fn hide_in_lines(path: BundlePath, piece: &mut Piece, is_hidden: bool) {
         }
 
         *text = redact::urls_in_report(text);
+        if path.is_under(Area::Hosts) {
+            *text = free_text::host_settings(text, side);
+        }
         if path.0 == BACKUP {
             *text = text.lines().map(|line| backup_setting(line, side) + "\n").collect();
         }
@@ -180,9 +183,7 @@ pub(crate) fn hide(file: &str, object: &Value, path: &Path, value: &mut Value, s
     let group = kinds::group_of(object["apiVersion"].as_str().unwrap_or_default());
     let kind = object["kind"].as_str().unwrap_or_default();
 
-    // Every generated object names its declaration.
-    let is_generated = crate::compare::objects::source_of(object).is_some();
-    let is_handwritten = BundlePath(file).workload().is_some() && !is_generated;
+    let is_handwritten = crate::compare::objects::is_copied(file, object);
     let owner = Owner::of_object(BundlePath(file), group, kind, is_handwritten);
     hide_in_value(&Words::new(side, None), owner, path, value);
 }

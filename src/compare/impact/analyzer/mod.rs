@@ -183,6 +183,8 @@ struct Changed<'a> {
     has_user_values: bool,
     /// Whether a patch sets one of the changed fields.
     is_patched: bool,
+    /// Whether the document is in a workload's directory, but names no declaration.
+    is_copied: bool,
     notices: Vec<&'static str>,
     /// The rule of each changed field, with the field's index.
     field_facts: Vec<(&'static Fact, usize)>,
@@ -191,9 +193,10 @@ struct Changed<'a> {
 impl<'a> Changed<'a> {
     /// Describes a document, using the source line of the field at `pointer`.
     fn document(name: &str, document: &'a Document, map: &'a Provenance, pointer: &str) -> Self {
-        let Object { file, index, .. } = &document.object;
+        let Object { file, index, value, .. } = &document.object;
         Self {
             file,
+            is_copied: objects::is_copied(file, value),
             subject: document.subject.clone(),
             name: Some(name.into()),
             alias: Alias { name: document.written_name.clone(), ..Alias::default() },
@@ -695,13 +698,6 @@ impl ImpactAnalyzer<'_> {
         maps.any(|(map, object)| map.override_of(&object.file, object.index, &pointer).is_some())
     }
 
-    /// Whether a file belongs to a `manifest` workload of either revision.
-    fn is_manifest(&self, file: &str) -> bool {
-        let Some(folder) = BundlePath(file).workload() else { return false };
-        let mut workloads = self.before.workloads.iter().chain(&self.after.workloads);
-        workloads.any(|workload| workload.kind == "manifest" && workload.name == folder)
-    }
-
     /// Whether a PVC is bound statically, or has a StorageClass that is known not to expand it.
     fn has_fixed_size(&self, claim: &Value) -> bool {
         let Some(name) = claim["spec"]["storageClassName"].as_str() else { return false };
@@ -835,6 +831,7 @@ impl ImpactAnalyzer<'_> {
             devices,
             has_user_values,
             is_patched,
+            is_copied,
             notices,
             mut field_facts,
         } = changed;
@@ -878,7 +875,7 @@ impl ImpactAnalyzer<'_> {
             is_released: false,
             is_unchecked: is_unchecked && impact == Impact::Unknown,
             has_user_values,
-            is_handwritten: is_patched || self.is_manifest(file),
+            is_handwritten: is_patched || is_copied,
         });
     }
 }
