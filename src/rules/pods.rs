@@ -204,7 +204,9 @@ impl<'a> Pod<'a> {
     pub fn lasting_replicas(&self) -> Option<i64> {
         match &self.source {
             Source::Generated(part) => {
-                let fewest = part.autoscale().first().map_or(part.replicas, |scale| scale.min);
+                // A patch can set the replicas.
+                let replicas = self.shape.count as i64 / part.nodes.max(1);
+                let fewest = part.autoscale().first().map_or(replicas, |scale| scale.min);
                 part.is_served().then_some(fewest)
             }
             Source::Written(ManifestPods { pods, .. }) => {

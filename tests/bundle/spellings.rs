@@ -192,3 +192,21 @@ fn a_gpu_of_an_unknown_vendor_is_not_taken_for_nvidias() {
     assert!(!errors("vendor = nvidia").contains("vendor"));
     assert!(!errors("compute_capability = \"9.0\"").contains("vendor"));
 }
+
+#[test]
+fn a_patched_service_counts_once_against_its_quota() {
+    let design = r#"use std
+        cluster lab { kubernetes = "1.36", existing = [kubernetes, gpu_operator] }
+        host node[2] : l40s_2u
+        pool gpus { hosts = node }
+        queue q { gpus = 1 }
+        workload app : service { queue = q, image = "example.com/a:1", gpus = 1, cpu = 1
+          memory = 2GiB, port http { number = 80 } }
+        patch p { target = "Deployment/app", merge { spec { revisionHistoryLimit = 2 } } }"#;
+    let exit_code = |design: &str| {
+        let dir = crate::common::directory(&[("cluster.aic", design)]);
+        crate::common::aic(dir.path(), &["build"]).0
+    };
+    assert_eq!(exit_code(design), 0);
+    assert_eq!(exit_code(&design.replace("revisionHistoryLimit = 2", "replicas = 2")), 1);
+}

@@ -19,7 +19,7 @@ pub static RULE: Rule = Rule {
     summary: "services permanently use the quota that a job needs",
     check: Plain(check),
     explains: &[&workloads::insufficient_capacity::RULE],
-    on_manifests: &[AsPods, SharedCapacity],
+    on_manifests: &[AsPods, FinalPods, SharedCapacity],
     ..rule!("quota-held-by-services")
 };
 

@@ -131,6 +131,16 @@ impl Pods<'_> {
             return None;
         }
 
+        // The field sets only the main container's share.
+        let templates = self.pod.containers(cx);
+        let requesting = templates.first()?.all.iter().filter(|it| it.request(resource) > 0);
+        if requesting.count() > 1 {
+            let most = format_amount(resource, per_pod);
+            return Some(format!(
+                "request at most {most} of `{resource}` in all containers together"
+            ));
+        }
+
         let at = self.pod.at();
         let amount = match resource {
             "memory" if per_pod >= 1 << 30 => size_at(at, Quantity::gibibytes(per_pod >> 30 << 30)),
