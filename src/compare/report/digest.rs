@@ -39,7 +39,8 @@ fn figures(all: &[Figure]) -> Option<String> {
 
     let mut parts = Vec::new();
     for Figure { what, old, new, .. } in others.iter().take(MAX_FIGURES) {
-        parts.push(prose(&format!("{what} {old} → {new}")));
+        let values = if old == "–" { format!(": {new}") } else { format!(" {old} → {new}") };
+        parts.push(prose(&format!("{what}{values}")));
     }
     if others.len() > MAX_FIGURES {
         parts.push(count_of(others.len() - MAX_FIGURES, "more figure"));
@@ -132,6 +133,8 @@ fn of_fields(fields: &[Field]) -> Vec<String> {
 
 fn of_field(field: &Told) -> String {
     let change = match &field.difference {
+        Difference::Values(old, new) if old == "–" && is_long_json(new) => "is added".into(),
+        Difference::Values(old, new) if new == "–" && is_long_json(old) => "is removed".into(),
         Difference::Values(old, new) => of_values(old, new),
         Difference::Members(removed, added) => of_members(removed, added),
         Difference::Lines(lines) => items(lines),
@@ -142,17 +145,34 @@ fn of_field(field: &Told) -> String {
     format!("{}{} {change}", code(&field.path[start..]), field.more)
 }
 
+fn is_long_json(text: &str) -> bool {
+    text.starts_with(['{', '[']) && text.len() > MAX_VALUE_LEN
+}
+
 /// Of two long values, only the words that differ fit.
 fn of_values(old: &str, new: &str) -> String {
     let [before, after] =
         [old, new].map(|text| Vec::from_iter(text.split_whitespace().map(str::to_owned)));
     let (removed, added) = (super::without(&before, &after), super::without(&after, &before));
 
-    let is_long = old.len().min(new.len()) > MAX_VALUE_LEN;
-    if is_long && (removed.len() < before.len()) && !(removed.is_empty() && added.is_empty()) {
+    if old.len().max(new.len()) <= MAX_VALUE_LEN {
+        return format!("{} → {}", value(old), value(new));
+    }
+
+    let has_common_words = removed.len() < before.len();
+    let differing = Vec::from_iter(removed.iter().chain(&added));
+    let fit = !differing.is_empty() && differing.iter().all(|word| word.len() <= MAX_VALUE_LEN);
+    if has_common_words && fit {
         return of_members(&removed, &added);
     }
-    format!("{} → {}", value(old), value(new))
+
+    // A few equal characters show where the difference is.
+    let equal = old.chars().zip(new.chars()).take_while(|(a, b)| a == b).count();
+    let [old, new] = [old, new].map(|text| match equal.saturating_sub(MAX_VALUE_LEN / 4) {
+        0 => value(text),
+        skipped => value(&format!("…{}", String::from_iter(text.chars().skip(skipped)))),
+    });
+    format!("{old} → {new}")
 }
 
 fn of_members(removed: &[String], added: &[String]) -> String {

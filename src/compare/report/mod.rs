@@ -255,9 +255,11 @@ impl<'a> Group<'a> {
             return first.to_owned();
         }
         match first.split_once(' ') {
-            Some((kind, name)) if self.change.object.is_some() => {
+            Some((kind, name)) if self.change.id().is_some() => {
                 format!("{count} × {kind}: {name} … {}", self.last())
             }
+            // The first word of a setting or of a host's document is no kind.
+            Some(_) if self.change.object.is_some() => format!("{first} and {} alike", count - 1),
             _ => {
                 let file = first.rsplit('/').next().unwrap_or(first);
                 format!("{count} × {file}: {}", self.names.join(", "))

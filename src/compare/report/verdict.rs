@@ -92,12 +92,21 @@ impl Comparison {
     fn explains(&self, change: &Change) -> bool {
         let has_known_effect =
             |change: &Change| !matches!(change.impact, Impact::None | Impact::Unknown);
-        if has_known_effect(change) {
+        let is_lost = self.losses.iter().any(|loss| loss.subject.contains(change.name()));
+        if has_known_effect(change) || is_lost {
             return true;
         }
 
         // An install plan repeats the checksums and the arguments of its pool's files.
         let Some(Setting::InstallPlan(pool)) = change.setting() else { return false };
+
+        // The firewall follows the ports and the clients, which the report lists.
+        if let ChangeKind::Fields { fields, .. } = &change.what
+            && fields.iter().all(|field| field.path.starts_with("steps.firewall"))
+        {
+            return true;
+        }
+
         let mut of_pool = self.changes.iter().filter(|other| other.path().pool() == Some(pool));
         of_pool.any(has_known_effect)
     }
