@@ -8,4 +8,5 @@ mod final_objects;
 mod included;
 pub mod loose_files;
 mod schemas;
+mod without_design;
 mod without_nodes;

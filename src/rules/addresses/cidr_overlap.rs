@@ -3,7 +3,7 @@ use ipnet::IpNet;
 use crate::k8s::manifests::Object;
 use crate::k8s::manifests::kinds;
 use crate::language::design::{Cluster, Cni, Component, Fabric, Network};
-use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
+use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule};
 use crate::support::base::compact::Order as _;
 use crate::support::base::endpoint::Endpoint;
 use crate::support::base::{Diagnostic, Report, Severity, Span};
@@ -14,11 +14,16 @@ pub static RULE: Rule = Rule {
     summary: "CIDR ranges overlap",
     check: Plain(check),
     opposite: Yes,
+    on_manifests: &[Standalone, Conflict],
     ..rule!("cidr-overlap")
 };
 
 fn check(cx: &Context, report: &mut Report) {
     report.extend(check_manifests(cx));
+    if !cx.has_design() {
+        return;
+    }
+
     let ranges = ranges(cx);
     let networks = Vec::from_iter(cx.networks().map(|(_, network)| network));
     for (n, range) in ranges.iter().enumerate() {

@@ -3,7 +3,7 @@ use std::net::IpAddr;
 use crate::language::design::{ControlPlane, HostId, Storage};
 use crate::rules::manifest_query::ManifestPods;
 use crate::rules::programs::Program;
-use crate::rules::{Check::Plain, Context, Rule};
+use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::endpoint::Endpoint;
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -12,6 +12,7 @@ pub static RULE: Rule = Rule {
     severity: Severity::Error,
     summary: "host-specific address or name is used for several hosts or pods",
     check: Plain(check),
+    on_manifests: &[Standalone],
     ..rule!("single-host-address")
 };
 
@@ -23,15 +24,14 @@ fn check(cx: &Context, report: &mut Report) {
 
     cx.check_programs(report, |program| {
         check_rendezvous(program)
-            .or_else(|| check_api_server(cx, program))
+            .or_else(|| cx.has_design().then(|| check_api_server(cx, program))?)
             .or_else(|| check_pod_ip_env(program))
     });
 
-    report.extend(
-        cx.manifest_pods()
-            .filter_map(|group| check_static_address(&group))
-            .chain(check_dns_names(cx)),
-    );
+    report.extend(cx.manifest_pods().filter_map(|group| check_static_address(&group)));
+    if cx.has_design() {
+        report.extend(check_dns_names(cx));
+    }
 }
 
 fn is_loopback(text: &str) -> bool {

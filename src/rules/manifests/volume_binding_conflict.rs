@@ -5,7 +5,7 @@ use crate::language::design::{Component, HostId, Pool, Storage, Workload};
 use crate::plan::nodes::admission::is_among;
 use crate::rules::checks::named_checks;
 use crate::rules::manifest_query::ManifestPods;
-use crate::rules::{Check::Plain, Context, Rule};
+use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
@@ -14,6 +14,7 @@ pub static RULE: Rule = Rule {
     summary: "volume is unreachable from its pods or does not match its PVC",
     check: Plain(check),
     checks: CHECKS,
+    on_manifests: &[Standalone],
     ..rule!("volume-binding-conflict")
 };
 

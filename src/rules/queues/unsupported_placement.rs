@@ -1,6 +1,6 @@
 use crate::language::design::{Level, Scheduler, Workload, WorkloadId};
 use crate::rules::manifest_query::ManifestPods;
-use crate::rules::{Check::Plain, Context, Rule, report_all};
+use crate::rules::{Check::Plain, Context, OnManifests::*, Rule, report_all};
 use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
@@ -8,6 +8,7 @@ pub static RULE: Rule = Rule {
     severity: Severity::Error,
     summary: "scheduler cannot enforce a placement constraint",
     check: Plain(check),
+    on_manifests: &[Standalone],
     ..rule!("unsupported-placement")
 };
 

@@ -2,7 +2,7 @@ use super::storage_of;
 use crate::language::design::{Access, PartKind, Storage, StorageWord, Suggest as _, Workload};
 use crate::rules::guarantees::Promise;
 use crate::rules::programs::Program;
-use crate::rules::{Check::Plain, Context, Rule};
+use crate::rules::{Check::Plain, Context, OnManifests::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};
 
 pub static RULE: Rule = Rule {
@@ -17,6 +17,7 @@ pub static RULE: Rule = Rule {
         &super::checkpoint_interval::RULE,
         &super::infrequent_checkpoints::RULE,
     ],
+    on_manifests: &[Standalone],
     ..rule!("checkpoint-ephemeral")
 };
 

@@ -5,7 +5,7 @@ use crate::language::design::FailureDomain;
 use crate::language::design::{Ceph, Storage, StoragePart, Suggest as _};
 use crate::language::schema::enums::Word as _;
 use crate::plan::topology::storage::{domains, rack_spans_zones};
-use crate::rules::{Check::Plain, Context, Coverage::*, Rule, control_plane};
+use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, control_plane};
 use crate::support::base::Span;
 use crate::support::base::names::count_of;
 use crate::support::base::{Diagnostic, Report, Severity};
@@ -21,16 +21,21 @@ pub static RULE: Rule = Rule {
         &super::no_recovery_capacity::RULE,
         &control_plane::shared_failure_domain::RULE,
     ],
+    on_manifests: &[Standalone],
     ..rule!("failure-domains")
 };
 
 fn check(cx: &Context, report: &mut Report) {
-    report.extend(rook_pools(cx).filter_map(check_rook_pool));
-    report
-        .extend(cx.of_kind(&[kinds::STORAGE_CLASS]).filter_map(|class| check_longhorn(cx, class)));
     report.extend(
         cx.of_kind(&[kinds::CEPH_CLUSTER]).filter_map(|cluster| check_rook_monitors(cx, cluster)),
     );
+    if !cx.has_design() {
+        return;
+    }
+
+    report.extend(rook_pools(cx).filter_map(check_rook_pool));
+    report
+        .extend(cx.of_kind(&[kinds::STORAGE_CLASS]).filter_map(|class| check_longhorn(cx, class)));
 
     for (_, storage) in cx.storages() {
         report.extend(split_rack(cx, storage));
@@ -221,6 +226,7 @@ fn check_rook_monitors(cx: &Context, cluster: &Object) -> Option<Diagnostic> {
     let count = mon.int("count").filter(|count| *count > 1)?;
     let problem = match mon.is_on("allowMultiplePerNode") {
         _ if count % 2 == 0 => format!("tolerate no more failures than {} would", count - 1),
+        _ if !cx.has_design() => return None,
         true if count <= hosts => "can all be scheduled on the same node".into(),
         false if count > hosts => format!("need separate nodes, but the cluster has only {hosts}"),
         _ => return None,
