@@ -3,6 +3,10 @@ kind: CustomResourceDefinition
 metadata:
   annotations:
     controller-gen.kubebuilder.io/version: v0.19.0
+  labels:
+    app.kubernetes.io/managed-by: node-readiness-controller
+    app.kubernetes.io/name: node-readiness-controller
+    app.kubernetes.io/part-of: node-readiness-controller
   name: nodereadinessrules.readiness.node.x-k8s.io
 spec:
   group: readiness.node.x-k8s.io
@@ -43,6 +47,11 @@ spec:
             type: object
           spec:
             properties:
+              conditionPolicy:
+                enum:
+                - allOf
+                - anyOf
+                type: string
               conditions:
                 items:
                   properties:
@@ -114,6 +123,8 @@ spec:
                 x-kubernetes-validations:
                 - message: nodeSelector is immutable
                   rule: self == oldSelf
+                - message: nodeSelector must not be empty
+                  rule: (has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)
               taint:
                 properties:
                   effect:
@@ -137,11 +148,13 @@ spec:
                 - message: taint key must have exactly one '/' separator (prefix/name format)
                   rule: size(self.key.split('/')) == 2
                 - message: taint key name part must be 1-63 characters
-                  rule: size(self.key.split('/')[1]) > 0 && size(self.key.split('/')[1]) <= 63
-                - message: taint key name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character
-                  rule: self.key.split('/')[1].matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                  rule: self.key.size() >= 18 && self.key.size() <= 80
+                - message: taint key must start with 'readiness.k8s.io/' and name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character
+                  rule: self.key.matches('^readiness[.]k8s[.]io/[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
                 - message: taint value length must be at most 63 characters
                   rule: '!has(self.value) || self.value.size() <= 63'
+                - message: taint value must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character
+                  rule: '!has(self.value) || self.value.matches(''^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$'')'
                 - message: taint effect must be one of 'NoSchedule', 'PreferNoSchedule', 'NoExecute'
                   rule: self.effect in ['NoSchedule', 'PreferNoSchedule', 'NoExecute']
                 - message: taint key is immutable
@@ -156,6 +169,17 @@ spec:
             - nodeSelector
             - taint
             type: object
+            x-kubernetes-validations:
+            - message: conditionPolicy is immutable
+              rule: '(!has(oldSelf.conditionPolicy) ? ''allOf'' : oldSelf.conditionPolicy) == (!has(self.conditionPolicy) ? ''allOf'' : self.conditionPolicy)'
+            - message: dryRun cannot be changed from false to true
+              rule: '(has(self.dryRun) && self.dryRun) ? (has(oldSelf.dryRun) && oldSelf.dryRun) : true'
+            - message: defaultStatus is not supported when conditionPolicy is anyOf
+              rule: '!has(self.conditionPolicy) || self.conditionPolicy != ''anyOf'' || self.conditions.all(c, !has(c.defaultStatus))'
+            - message: anyOf conditionPolicy is not supported with bootstrap-only enforcementMode
+              rule: '!has(self.enforcementMode) || self.enforcementMode != ''bootstrap-only'' || !has(self.conditionPolicy) || self.conditionPolicy != ''anyOf'''
+            - message: defaultStatus should not be used with bootstrap-only enforcementMode
+              rule: '!has(self.enforcementMode) || self.enforcementMode != ''bootstrap-only'' || !has(self.conditions) || self.conditions.all(c, !has(c.defaultStatus))'
           status:
             minProperties: 1
             properties:
