@@ -5,4 +5,5 @@ pub mod layers;
 mod manual;
 mod manual_size;
 mod reference;
+mod renovate;
 pub mod tidy;
