@@ -8,7 +8,7 @@ use crate::k8s::manifests::tree::Tree as _;
 use crate::support::base::bundle_path::{Area, BundlePath};
 use crate::support::base::folder::Folder;
 use crate::support::base::version::Version;
-use crate::support::versions::REQUIRED_RELEASES;
+use crate::support::versions::{NETWORK_OPERATOR, REQUIRED_RELEASES};
 
 /// These charts support upgrades by only one minor version. Sources: their upgrade guides.
 const STEPWISE: [&str; 3] = ["longhorn", "rook-ceph", "cilium"];
@@ -87,6 +87,12 @@ pub(super) fn version_risk(name: &str, old: &str, new: &str) -> Option<&'static 
     };
     if to < from {
         return Some(facts::DOWNGRADE);
+    }
+
+    // Every earlier release of aic has 26.4, so this upgrade gets its exact edit.
+    let is_from_earlier_pin = (from.major(), from.minor()) == (26, 4);
+    if name == NETWORK_OPERATOR.name && is_from_earlier_pin && skips_release(name, &from, &to) {
+        return Some(facts::NETWORK_OPERATOR_SKIPPED);
     }
 
     let skips_minor = to.major() > from.major() || to.minor() - from.minor() > 1;

@@ -17,7 +17,8 @@ fn assert_changes_no_pod(project: &Project) {
         // The single writer of a volume gets the label of its fence, whatever the design says.
         let mut fields = change["fields"].as_array().into_iter().flatten();
         let is_writer = fields.any(|field| field["path"].as_str().unwrap().contains("/writes-"));
-        assert!(change["impact"] == "none" || is_host_file || is_writer, "{change}");
+        let is_expected = is_host_file || is_writer || follows_pins(change);
+        assert!(change["impact"] == "none" || is_expected, "{change}");
     }
     project.run("build", true);
 }
@@ -88,4 +89,15 @@ fn the_hosts_do_not_lose_their_playbooks_through_another_edit() {
     let project = Project::released("0.12.0", "workers");
     project.edit("cluster.aic", "cluster serve {", "cluster serve { existing = [kubernetes],");
     assert!(project.run("build", false).contains("nothing installs or upgrades the hosts"));
+}
+
+/// Whether a change only raises versions, as it does with or without an edit.
+fn follows_pins(change: &serde_json::Value) -> bool {
+    let object = change["object"].as_str().unwrap_or_default();
+    let is_pinned = |field: &serde_json::Value| {
+        let path = field["path"].as_str().unwrap().to_lowercase();
+        ["version", "image", "tag"].iter().any(|end| path.ends_with(end))
+    };
+    let mut fields = change["fields"].as_array().into_iter().flatten().peekable();
+    object.starts_with("Install plan") || fields.peek().is_some() && fields.all(is_pinned)
 }

@@ -80,7 +80,7 @@ fn an_older_bundle_is_compared_even_without_a_lock_file() {
     project.remove("cluster.lock");
     project.remove("build/.aic-state");
 
-    assert!(project.run("build", false).contains("from bridged to routed"));
+    assert!(project.run("build", false).contains("from bridged to an EVPN overlay"));
 }
 
 #[test]

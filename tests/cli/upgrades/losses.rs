@@ -68,7 +68,7 @@ fn a_node_group_keeps_its_reserved_cores() {
 #[test]
 fn some_changes_are_losses_only_in_an_upgrade() {
     let cases = [
-        ("cases", "routed", "The forwarding of fabric lan changes from bridged to routed"),
+        ("cases", "routed", "The forwarding of fabric lan changes from bridged to an EVPN overlay"),
         ("0.6.0", "eks", "billed m7i.8xlarge nodes rises from 3 to 6"),
         ("0.2.0", "starter", "namespace everyone gains create secrets"),
     ];
@@ -83,9 +83,26 @@ fn some_changes_are_losses_only_in_an_upgrade() {
     project.run("diff build", true);
 }
 
+const NEXT_RELEASE: &str = "addon network_operator { version = \"26.7.1\" }";
+
+fn with_next_network_operator(release: &str, name: &str) -> Project {
+    let project = Project::released(release, name);
+    let design = project.read("cluster.aic");
+    project.write("cluster.aic", &format!("{design}\n{NEXT_RELEASE}\n"));
+    project
+}
+
+#[test]
+fn the_network_operator_passes_through_the_printed_release() {
+    assert!(Project::released("0.12.0", "training").run("build", false).contains(NEXT_RELEASE));
+
+    let (_, said) = with_next_network_operator("0.12.0", "training").attempt("build");
+    assert!(!said.contains("Release network-operator"), "{said}");
+}
+
 #[test]
 fn an_older_kernel_argument_goes_before_the_operator_takes_over() {
-    let (_, plan) = Project::released("0.7.0", "rke2").attempt("rollout build");
+    let (_, plan) = with_next_network_operator("0.7.0", "rke2").attempt("rollout build");
 
     let steps = ["Remove the kernel argument", "SriovNetworkPoolConfig", "Host settings"];
     assert!(steps.map(|step| plan.find(step).expect(step)).is_sorted(), "{plan}");
@@ -93,7 +110,7 @@ fn an_older_kernel_argument_goes_before_the_operator_takes_over() {
 
 #[test]
 fn flux_hands_over_its_objects_before_the_merge() {
-    let project = Project::released("0.7.0", "rke2");
+    let project = with_next_network_operator("0.7.0", "rke2");
 
     let (_, plan) = project.attempt("rollout build");
     let suspension = plan.find("namespaces -n flux-system --field-manager=aic-owner").expect(&plan);
