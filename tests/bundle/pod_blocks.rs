@@ -177,7 +177,7 @@ fn each_mistake_is_reported_at_its_line() {
             "",
             "containers = [{ name = \"b\", image = \"b:1\", \
                 resources { requests { cpu = 900 } } }]",
-            "AIC1603 cluster.aic:14",
+            "AIC1004 cluster.aic:14",
         ),
     ] {
         let found =

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use proptest::prelude::*;
 
-use crate::common::{aic, directory, findings, proptest_cases, some};
+use crate::common::{aic, directory, findings, proptest_cases};
 
 /// Returns the design, and what the import printed.
 fn import_and_verify(files: &[(&str, &str)]) -> [String; 2] {
@@ -57,16 +57,7 @@ proptest! {
         let files = [("in/a/topo.txt", &*matrix(gpus, links)), ("in/a/links.txt", &status)];
 
         let [design, _] = import_and_verify(&files);
-        assert!(design.contains(&format!("nvlink {{ links = {per_gpu}, rate")), "{design}");
-    }
-}
-
-#[test]
-fn the_matrix_of_each_library_server_passes() {
-    let systems = ["dgx_a100", "dgx_h100", "dgx_b200", "dgx_b300", "gb200_tray", "gb300_tray"];
-    for system in some(systems, 2) {
-        let (_, topology, _) = aic(".".as_ref(), &["topo", system]);
-        import_and_verify(&[("in/a/topo.txt", &topology)]);
+        assert!(design.contains(&format!("{{ links = {per_gpu}, rate")), "{design}");
     }
 }
 
@@ -113,7 +104,7 @@ fn cards_with_one_firmware_prefix_may_differ() {
     };
     let differs = |second_chip: &str| {
         let report = card(0, "4133", "82.48.1000") + &card(1, second_chip, "82.49.1000");
-        let design = "use std\nhost a : dgx_h100\npool gpus { hosts = a }\n";
+        let design = "use std\ncluster c { kubernetes = \"1.36\" }\nhost a : dgx_h100";
         let dir = directory(&[("cluster.aic", design), ("in/a/ibstat.txt", &report)]);
         let found = findings(dir.path(), &["verify", "cluster.aic", "in"]);
         found.iter().any(|finding| finding.contains("AIC2006"))

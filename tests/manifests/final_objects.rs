@@ -98,7 +98,9 @@ fn a_pod_gets_the_same_rules_from_every_origin() {
         };
         let is_cut_short =
             !included.is_empty() && included.symmetric_difference(file).all(is_later);
-        patch != file || included != file && !is_cut_short
+        // A patched pod that fits no host is the same error as such a workload, and ends the check.
+        let fits_no_host = patch.iter().eq(["\"AIC1004\""]) && !file.is_empty();
+        patch != file && !fits_no_host || included != file && !is_cut_short
     });
     let different = Vec::from_iter(different.map(|(codes, pod)| format!("{codes:?}: {pod}")));
     assert!(different.is_empty(), "of {}:\n{}", verdicts.len(), different.join("\n"));
@@ -239,7 +241,7 @@ fn patched_pods_are_placed() {
 fn the_review_counts_sidecars_and_knows_api_groups() {
     let old = design(&[WEB], &Value::Null);
     let bundles = |new: &StringMap| {
-        let allow = new["cluster.aic"].replace("patch ", "@allow(AIC1603, \"test\")\npatch ");
+        let allow = new["cluster.aic"].replace("patch ", "@allow(AIC1004, \"test\")\npatch ");
         compared(&old, &with_file(new, "cluster.aic", allow))
     };
 

@@ -120,7 +120,8 @@ proptest! {
         ];
         let mut reports = String::new();
         for command in commands {
-            let command = format!("{command} --params .git/passed.toml --set passed={}", secrets[2]);
+            let passed = format!("--params .git/passed.toml --set passed={}", secrets[2]);
+            let command = format!("{command} {passed}");
             let (_, out, errors) = aic(dir.path(), &Vec::from_iter(command.split(' ')));
             reports += &(out + &errors);
         }

@@ -164,7 +164,7 @@ impl Side<'_> {
         Some(settings.map(|(key, value)| (key.to_owned(), value.to_owned())).into_map())
     }
 
-    /// The documents that configure the control plane. The comparison of files reports invalid ones.
+    /// The documents that configure the control plane. Another step reports invalid ones.
     pub(super) fn control_plane_documents(&self) -> Vec<Object> {
         let mut documents = Vec::new();
         for path in &self.paths {

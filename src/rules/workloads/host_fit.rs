@@ -127,7 +127,8 @@ impl<'a> Part<'a> {
         let available = if *available > 16 << 30 { *available >> 30 << 30 } else { *available };
         let [requested, most] = [*requested, available].map(|amount| format_amount(name, amount));
         let message = format!(
-            "a pod of workload `{}` requests {requested} {name}, but nodes in pool `{}` have {most}",
+            "a pod of workload `{}` requests {requested} {name}, but nodes in pool `{}` have \
+            {most}",
             self.workload.name, self.pool.name
         );
 

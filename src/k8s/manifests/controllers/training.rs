@@ -78,7 +78,7 @@ fn node_pod_spec(runtime: &Node) -> Option<&Arc<Node>> {
     runtime.named("template.spec.replicatedJobs", "node")?.get_path("template.spec.template.spec")
 }
 
-/// `parts` has the TrainJob's `trainer`, and then the pod's `spec` in each patch and in the runtime.
+/// `parts` has the TrainJob's `trainer`, and then the pod's `spec` of each patch and the runtime.
 fn node_template(parts: &[&Arc<Node>]) -> Arc<Node> {
     let (trainer, specs) = (parts[0], &parts[1..]);
     let mut containers = vec![trainer_container(parts)];
