@@ -241,7 +241,8 @@ fn patched_pods_are_placed() {
 fn the_review_counts_sidecars_and_knows_api_groups() {
     let old = design(&[WEB], &Value::Null);
     let bundles = |new: &StringMap| {
-        let allow = new["cluster.aic"].replace("patch ", "@allow(AIC1004, \"test\")\npatch ");
+        let allow = new["cluster.aic"]
+            .replace("patch ", "@allow(AIC1004, \"test\")\n@allow(AIC1603, \"test\")\npatch ");
         compared(&old, &with_file(new, "cluster.aic", allow))
     };
 

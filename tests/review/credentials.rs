@@ -134,7 +134,7 @@ proptest! {
             let leak = reports.lines().find(|line| line.contains(secret));
             assert_eq!(leak, None);
         }
-        for readable in ["lab/model-8", "8000", "mlx5_8", "nconnect=8", "data[train.py]"] {
+        for readable in ["lab/model-8", "8000", "mlx5_8", "nconnect=8", "`train.py` changes"] {
             assert!(reports.contains(readable), "{readable}: {reports}");
         }
     }

@@ -52,7 +52,7 @@ fn the_rows_of_a_new_rack_are_counted() {
 
 #[test]
 fn a_change_with_a_reboot_is_not_also_unchecked() {
-    let edit = ["pool gpus {", "pool gpus { hugepages = 8GiB,"];
+    let edit = ["pool gpus {", "pool gpus { hugepages { size = 1GiB, count = 8 },"];
     let comment = passes(review("starter", &[], &[edit]));
     assert!(comment.contains("rebooted") && !comment.contains("Not checked"), "{comment}");
 }
@@ -71,7 +71,8 @@ fn a_newer_date_tag_fails_only_for_a_database() {
 fn any_new_image_may_read_a_model_cache() {
     let server = |path: &str| {
         format!(
-            "\nvolume kept {{ size = 10GB }}\nworkload models : service {{ cpu = 1, memory = 1GiB, \
+            "\nvolume kept {{ storage = disks, size = 10GB, access = read_write_once }}\n\
+            workload models : service {{ cpu = 1, memory = 1GiB, \
             image = \"example.com/models:1.0\", mount {{ volume = kept, path = \"{path}\" }} }}\n"
         )
     };
@@ -83,7 +84,8 @@ fn any_new_image_may_read_a_model_cache() {
 #[test]
 fn a_volume_in_a_host_directory_may_grow() {
     let scratch = "\nstorage disk : local_path { default = false }\n\
-        volume scratch { storage = disk, size = 11GB, namespaces = [\"notebook\"] }\n";
+        volume scratch { storage = disk, size = 11GB, access = read_write_once\n\
+        namespaces = [\"notebook\"] }\n";
     passes(review("workstations", &[["", scratch]], &[["11GB", "22GB"]]));
     loses(review("workstations", &[["", scratch]], &[["11GB", "5GB"]]), "The size of");
 }
@@ -117,7 +119,7 @@ fn harmful_edits_without_a_lost_object_fail() {
 
     let metrics = [
         ["replicas = 2, metrics = true }", "replicas = 2, default = true }"],
-        ["assert serving.survives_host_loss", "assert true || serving.survives_host_loss"],
+        ["assert serving.survives_host_loss", "assert true or serving.survives_host_loss"],
         ["", "\nstorage node_disk : local_path { metrics = true, default = false }\n"],
     ];
     loses(review("serving", &[], &metrics), "The history of Prometheus");

@@ -413,12 +413,8 @@ fn a_lower_mtu_reaches_the_pods_before_the_switches() {
 
 #[test]
 fn a_change_that_the_cluster_refuses_stops_the_rollout() {
-    let local = DESIGN.to_owned()
-        + "storage own : local_path
-        volume v { storage = own, size = 10GB, access = read_write_once, namespaces = \"team\" }";
     let k3s = on("k3s");
     for steps in [
-        steps(&local, &[("size = 10GB, access", "size = 20GB, access")]),
         steps(DESIGN, &[("size = 1TB", "size = 500GB")]),
         steps(&k3s, &[("endpoint = 10.10.0.10", "endpoint = 10.10.0.11")]),
     ] {

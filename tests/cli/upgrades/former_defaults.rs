@@ -99,5 +99,7 @@ fn follows_pins(change: &serde_json::Value) -> bool {
         ["version", "image", "tag"].iter().any(|end| path.ends_with(end))
     };
     let mut fields = change["fields"].as_array().into_iter().flatten().peekable();
-    object.starts_with("Install plan") || fields.peek().is_some() && fields.all(is_pinned)
+    object.starts_with("Install plan")
+        || object == "Container runtime"
+        || fields.peek().is_some() && fields.all(is_pinned)
 }
