@@ -111,3 +111,14 @@ fn cards_with_one_firmware_prefix_may_differ() {
     };
     assert!(differs("4133") && !differs("41695"));
 }
+
+#[test]
+fn a_card_with_more_memory_than_its_model_passes() {
+    let name = "NVIDIA GeForce RTX 4090";
+    let list = format!("GPU 0: {name} (UUID: GPU-00000000-0000-0000-0000-000000000000)\n");
+    let query = format!("index, name, memory.total [MiB]\n0, {name}, 49140 MiB\n");
+    for [first, second] in [[&list, &query], [&query, &list]] {
+        let [design, _] = import_and_verify(&[("in/a/1.txt", first), ("in/a/2.txt", second)]);
+        assert!(design.contains("49140MiB"), "{design}");
+    }
+}

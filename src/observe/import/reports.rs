@@ -208,6 +208,16 @@ impl Report<'_> {
 /// Describes GPUs without a library model by one GPU of a report.
 fn identify(gpus: &mut Gpus, reported: &Gpu, library: &Library) {
     let found = library.identify(reported, gpus.count);
+
+    // A modified card has the name of a library GPU, but another size. Only some reports show it.
+    if gpus.product == found.product {
+        match (reported.mebibytes, gpus.mebibytes) {
+            (Some(_), _) if found.model.is_none() => gpus.model = None,
+            (None, Some(_)) if gpus.model.is_none() => return,
+            _ => {}
+        }
+    }
+
     let is_news = found.model.is_some()
         || !found.product.is_empty()
         || gpus.product.is_empty() && reported.is_amd;
