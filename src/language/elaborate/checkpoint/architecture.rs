@@ -305,7 +305,9 @@ impl<'a> Config<'a> {
     /// The doubts from reading the fields, and those about the architecture as a whole.
     fn take_doubts(&self) -> Vec<String> {
         let mut doubts = self.doubts.take();
-        if !self.is(KNOWN) {
+        if self.family.is_empty() {
+            doubts.push("its configuration has no `model_type`".into());
+        } else if !self.is(KNOWN) {
             doubts.push(format!("the architecture `{}` is unknown", self.family));
         }
 
