@@ -6,7 +6,7 @@ use crate::language::design::{Autoscale, Pool, Workload};
 use crate::plan::nodes::PodShape;
 use crate::plan::nodes::queues::ledger::Ledger;
 use crate::rules::manifest_query::ManifestPods;
-use crate::rules::{Check::Plain, Context, Coverage::*, Rule, report_all};
+use crate::rules::{Check::Plain, Context, Coverage::*, OnManifests::*, Rule, report_all};
 use crate::support::base::names::{count_of, grouped};
 use crate::support::base::{Diagnostic, Report, Severity, Span};
 
@@ -16,6 +16,7 @@ pub static RULE: Rule = Rule {
     summary: "autoscaling settings are invalid or exceed the available capacity",
     check: Plain(check),
     opposite: Yes,
+    on_manifests: &[Standalone],
     ..rule!("autoscale-bounds")
 };
 
@@ -200,7 +201,8 @@ fn check_manifest(cx: &Context, scaler: &Object) -> Option<Diagnostic> {
     let has_defaults = cx.of_kind(&[kinds::LIMIT_RANGE]).any(|range| range.home == scaler.home);
     match spec.all("metrics.*.resource").find(|metric| lacks_request(metric, scaled.pods)) {
         Some(share) if !has_defaults => Some(unrequested(scaler, scaled.object, share)),
-        _ => check_max_replicas(cx, scaler, &scaled),
+        _ if cx.has_design() => check_max_replicas(cx, scaler, &scaled),
+        _ => None,
     }
 }
 

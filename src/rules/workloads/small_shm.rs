@@ -10,7 +10,7 @@ pub static RULE: Rule = Rule {
     summary: "/dev/shm is too small for multiple GPUs or exceeds the memory limit",
     check: Plain(check),
     opposite: Yes,
-    on_manifests: &[AsPods],
+    on_manifests: &[AsPods, Standalone],
     ..rule!("small-shm")
 };
 
