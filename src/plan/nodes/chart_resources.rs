@@ -2,6 +2,7 @@
 //! unknown, so placement and the rules run without them.
 
 use super::Nodes;
+use super::PodShape;
 use super::resources::{CHANNELS, is_extended};
 use crate::language::design::{Design, PodSecurity, Scheduler};
 
@@ -39,7 +40,8 @@ impl Nodes {
 
     /// Moves these resources out of the requests of all pods.
     pub(super) fn set_chart_resources_aside(&mut self, design: &Design) {
-        if design.own_charts().next().is_none() {
+        let has_edits = self.pods.iter().flatten().any(|shape| shape.edited.is_some());
+        if design.own_charts().next().is_none() && !has_edits {
             return;
         }
 
@@ -52,9 +54,23 @@ impl Nodes {
                 };
                 let unknown = Vec::from_iter(shape.requests.extract_if(.., is_unknown));
                 shape.of_charts.extend(unknown);
+                self.drop_unknown_edits(shape);
             }
         }
         self.pods = pods;
+    }
+
+    /// AIC1603 reports an unknown resource of a block or a patch, and can be allowed. The other
+    /// rules must then still find the pod's place.
+    fn drop_unknown_edits(&self, shape: &mut PodShape) {
+        let Some(edited) = shape.edited.clone() else { return };
+        let is_advertised =
+            |name: &String| self.shapes.iter().any(|node| node.allocatable.contains_key(name));
+
+        shape.requests.retain(|name, _| {
+            let is_known = is_advertised(name) || MODELLED.contains(&name.as_str());
+            !is_extended(name) || is_known || edited.asked.requests.contains_key(name)
+        });
     }
 }
 
