@@ -104,9 +104,6 @@ fn the_namespace_of_a_controller_comes_and_goes() {
 
 #[test]
 fn harmful_edits_without_a_lost_object_fail() {
-    let rails = ["172.16.{index}.0/24", "172.20.{index}.0/24"];
-    loses(review("layer", &[], &[rails]), "The addresses of the rails");
-
     let rack = [["rack train[2]", "rack train[1]"], ["gpus = 32", "gpus = 16"]];
     loses(review("layer", &[], &rack), "The number of GPU hosts falls from 4 to 2");
 

@@ -30,7 +30,6 @@ mod pod_network;
 #[cfg_attr(target_arch = "wasm32", allow(dead_code, reason = "only the CLI reviews"))]
 mod privileges;
 mod protections;
-mod rails;
 mod reruns;
 mod routes;
 mod services;
@@ -99,7 +98,6 @@ pub(super) fn between(
     losses.extend(pod_network::loss(old, new));
     losses.extend(metrics::loss(old, new));
     losses.extend(protections::losses(old.plan, new.plan));
-    losses.extend(rails::renumbered(changes));
     losses.extend(capacity::halved_gpus(old.plan, new.plan));
     losses.extend(reruns::of_renamed_jobs(old, new));
     losses.extend(file_ports::loss(old, new));
