@@ -74,7 +74,8 @@ impl Case {
 
 /// The effects that only one of the two texts has.
 fn disagreements(comment: &str, rollout: &str) -> Vec<String> {
-    let bold = comment.lines().filter_map(|line| line.strip_prefix("- **")?.split("**").next());
+    let overview = comment.split("<details>").next().unwrap();
+    let bold = overview.lines().filter_map(|line| line.strip_prefix("- **")?.split("**").next());
     let mut effects = Vec::from_iter(bold.filter(|text| !text.ends_with(':')));
 
     let mut faults = Vec::new();

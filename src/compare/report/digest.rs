@@ -20,9 +20,9 @@ pub(crate) fn lines(comparison: &Comparison) -> Vec<String> {
         for group in &section.groups {
             let is_added = matches!(group.change.what, ChangeKind::Added { .. });
             if is_added && section.impact == Impact::None {
-                added.push(prose(&group.title()));
+                added.push(prose(&group.title()) + &place(group));
             } else {
-                lines.push(of_group(group));
+                lines.push(of_group(comparison, group));
             }
         }
     }
@@ -51,18 +51,25 @@ fn figures(all: &[Figure]) -> Option<String> {
     (!parts.is_empty()).then(|| format!("**Cluster:** {}", parts.join("; ")))
 }
 
-fn of_group(group: &Group) -> String {
+fn of_group(comparison: &Comparison, group: &Group) -> String {
     let change = group.change;
     let mut line = format!("**{}**", prose(&group.title()));
     if change.impact != Impact::None && !change.is_unchecked {
         line += &format!(" ({})", change.impact.as_str());
     }
-    if let Some(place) = group.line {
-        line += &format!(" from {}", code(place));
-    }
+    line += &place(group);
 
-    let details = details(change);
+    // The top of the comment has the reasons that are effects of the rollout.
+    let is_new = |why: &&str| {
+        !comparison.effects().iter().any(|effect| effect.text.eq_ignore_ascii_case(why))
+    };
+    let mut details = details(change);
+    details.extend(change.why.filter(is_new).map(prose));
     if details.is_empty() { line } else { format!("{line}: {}", details.join("; ")) }
+}
+
+fn place(group: &Group) -> String {
+    group.line.map_or(String::new(), |line| format!(" from {}", code(line)))
 }
 
 fn details(change: &Change) -> Vec<String> {
