@@ -18,10 +18,18 @@ const DESIGNS: [(&str, &str); 2] = [
     ),
 ];
 
-/// These rules report what a cluster lacks, or what its bundle manages. Any two designs can agree
-/// on that, but the files alone do not tell.
-const ABOUT_THE_CLUSTER: [&str; 6] =
-    ["AIC1406", "AIC1603", "AIC1604", "AIC1620", "AIC1623", "AIC1624"];
+/// These findings say what a cluster lacks, what its bundle manages, or how pods spread over its
+/// nodes. Any two designs can agree on that, but the files alone do not tell.
+const ABOUT_THE_CLUSTER: [&str; 8] = [
+    "AIC1406",
+    "AIC1603",
+    "AIC1604",
+    "AIC1607",
+    "AIC1620",
+    "AIC1623",
+    "AIC1624",
+    "assigns the same addresses on every node",
+];
 
 #[test]
 fn a_finding_with_two_unrelated_designs_also_appears_with_none() {

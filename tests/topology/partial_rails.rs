@@ -66,7 +66,7 @@ fn a_claim_on_gb300_asks_for_no_common_root() {
 #[test]
 fn a_claim_that_rests_on_a_guessed_link_is_an_assumption() {
     let assumption = "shares a PCIe root with a rail";
-    let guessed = bundle_text("dgx_b300");
+    let guessed = bundle_text("dell_xe9680");
     assert!(guessed.contains("matchAttribute") && guessed.contains(assumption));
 
     let published = bundle_text("dgx_h100");
