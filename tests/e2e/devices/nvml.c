@@ -113,6 +113,19 @@ int nvmlDeviceGetCudaComputeCapability(Device *d, int *major, int *minor) {
   return SUCCESS;
 }
 
+// The values of nvmlDeviceArchitecture_t, by compute capability.
+int nvmlDeviceGetArchitecture(Device *d, unsigned *out) {
+  enum { MAXWELL = 3, PASCAL, VOLTA, TURING, AMPERE, ADA, HOPPER, BLACKWELL };
+  switch (model.major) {
+    case 5: ANSWER(MAXWELL)
+    case 6: ANSWER(PASCAL)
+    case 7: ANSWER(model.minor < 5 ? VOLTA : TURING)
+    case 8: ANSWER(model.minor < 9 ? AMPERE : ADA)
+    case 9: ANSWER(HOPPER)
+    default: ANSWER(BLACKWELL)
+  }
+}
+
 int nvmlDeviceGetMemoryInfo(Device *d, Memory *out) {
   uint64_t mebibytes = d->is_instance ? model.profiles[d->profile].mebibytes : model.mebibytes;
   if (!mebibytes) return NOT_SUPPORTED;
