@@ -70,7 +70,7 @@ impl Breakouts {
         }
 
         let tables = sides.map(|side| side.list(List::Cables));
-        let [old, new] = tables.each_ref().map(|table| links(table));
+        let [old, new] = tables.each_ref().map(links);
         let [before, after] =
             [&old, &new].map(|all| FxHashSet::from_iter(all.iter().map(|link| link.ends)));
         let kept = &before & &after;
