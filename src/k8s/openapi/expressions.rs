@@ -12,6 +12,7 @@ use serde_json::{Map, Number, Value};
 
 use super::definitions::Definitions;
 use super::fault::Outcome;
+use super::patterns::Patterns;
 
 /// Evaluates rules with the CEL standard library and the strings extension.
 pub(super) struct Evaluator(Arc<Env>);
@@ -89,7 +90,11 @@ impl Evaluator {
     /// Caches compiled rules, because compiling is much slower than evaluating.
     fn compile_cached(&self, rule: &str) -> Compiled {
         thread_local!(static KNOWN: RefCell<HashMap<String, Compiled>> = RefCell::default());
-        let compile = || self.0.compile(rule).map(Arc::new).map_err(|e| e.to_string());
+        let compile = || {
+            // The library's own `matches` reads Rust's syntax of patterns, and not Go's.
+            let source = rule.replace(".matches(", ".matchesInGo(");
+            self.0.compile(&source).map(Arc::new).map_err(|error| error.to_string())
+        };
         KNOWN.with_borrow_mut(|cache| cache.entry(rule.to_owned()).or_insert_with(compile).clone())
     }
 }
@@ -107,6 +112,7 @@ fn add_library(context: &mut Context) {
                 .and_then(|millis| millis.try_into().ok()),
         )
     });
+    let _ = context.add_function("matchesInGo", matches_in_go);
     let _ = context.add_function("isLessThan", |This(a): This<i64>, b: i64| a < b);
     let _ = context.add_function("isGreaterThan", |This(a): This<i64>, b: i64| a > b);
     let _ =
@@ -119,6 +125,15 @@ fn add_library(context: &mut Context) {
     let _ = context.add_function("getMilliseconds", |This(nanos): This<i64>| nanos / 1_000_000);
     let _ =
         context.add_function("isIP", |text: Arc<String>| text.parse::<std::net::IpAddr>().is_ok());
+}
+
+fn matches_in_go(
+    This(text): This<Arc<String>>,
+    pattern: Arc<String>,
+) -> Result<bool, cel::ExecutionError> {
+    static PATTERNS: LazyLock<Patterns> = LazyLock::new(Patterns::default);
+    let result = PATTERNS.matches(&pattern, &text);
+    result.map_err(|reason| cel::ExecutionError::function_error("matches", reason))
 }
 
 fn require_number(number: Option<i64>) -> Result<i64, cel::ExecutionError> {
