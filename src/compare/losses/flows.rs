@@ -510,7 +510,7 @@ fn own_ranges(world: &World) -> BTreeSet<IpNet> {
         all.extend(super::services::ranges(&document.value));
     }
     all.extend(world.side.eksctl_config().iter().flat_map(super::services::ranges));
-    // A default route or a listener on all addresses is no range of the cluster.
+    // A default route or a listener on all addresses is not a range of the cluster.
     all.retain(|range| range.prefix_len() > 0);
 
     let table = world.side.list(List::Addresses);

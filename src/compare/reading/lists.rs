@@ -74,7 +74,7 @@ pub(in crate::compare) fn column_indices<const N: usize>(
     names.map(|name| header.iter().position(|column| *column == name).unwrap_or(usize::MAX))
 }
 
-/// Like [`Listing::columns`], for a text that is being compared.
+/// Like [`Listing::columns`], for a string that is being compared.
 pub(in crate::compare) fn columns<'a, const N: usize>(
     text: &'a str,
     names: [&'static str; N],

@@ -258,7 +258,7 @@ impl<'a> Group<'a> {
             Some((kind, name)) if self.change.id().is_some() => {
                 format!("{count} × {kind}: {name} … {}", self.last())
             }
-            // The first word of a setting or of a host's document is no kind.
+            // The first word of a setting or of a host's document is not a kind.
             Some(_) if self.change.object.is_some() => format!("{first} and {} alike", count - 1),
             _ => {
                 let file = first.rsplit('/').next().unwrap_or(first);
