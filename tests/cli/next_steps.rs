@@ -71,7 +71,17 @@ fn verify_names_the_nodes_that_it_cannot_match() {
     project.write("nodes.yaml", node);
     assert_prints(&project, "verify nodes.yaml", 2, "such as `other`, match no host name");
     project.write("nodes.yaml", "apiVersion: v1\nkind: Node\nmetadata: {name: ws-0}\n");
-    assert_prints(&project, "verify nodes.yaml", 2, "for the supported formats");
+    assert_prints(&project, "verify nodes.yaml", 2, "no check has all the values");
+}
+
+#[test]
+fn verify_does_not_call_a_known_format_unsupported() {
+    let project = Project::new(DESIGN);
+    project.write("ws-0.txt", "DCGM_FI_DEV_GPU_TEMP{gpu=\"0\",Hostname=\"ws-0\"} 40\n");
+    assert_prints(&project, "verify ws-0.txt", 2, "the files have supported formats");
+
+    project.write("ws-0.txt", "a shopping list\n");
+    assert_prints(&project, "verify ws-0.txt", 2, "for the supported formats");
 }
 
 #[test]

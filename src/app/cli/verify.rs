@@ -75,7 +75,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     let c = &compilations[0].1;
     if !result.has_results() {
         report(&compilations, common)?;
-        return Err(no_evidence(c, &observed));
+        return Err(no_evidence(c, &observed, &unknown));
     }
     if !unknown.is_empty() {
         result.remarks.push(format!(
@@ -193,7 +193,7 @@ impl Files {
 }
 
 /// Explains why nothing could be verified. The usual cause is that the node names differ.
-fn no_evidence(c: &Compilation, observed: &Observed) -> String {
+fn no_evidence(c: &Compilation, observed: &Observed, unknown_files: &[String]) -> String {
     let names = observed.of_kind("Node").map(|node| KubeNode(node).name());
     let nodes: Vec<String> = names.map(str::to_owned).collect();
     let (hosts, keys) = (&c.design.hosts, set_of(nodes.iter().map(|n| device(n))));
@@ -204,6 +204,11 @@ fn no_evidence(c: &Compilation, observed: &Observed) -> String {
             `--map` to match them",
             host.name
         ),
+        _ if unknown_files.is_empty() && !observed.formats.is_empty() => {
+            "the files have supported formats, but no check has all the values that it needs; add \
+            the output of `nvidia-smi -q` or `amd-smi static` for each host"
+                .to_owned()
+        }
         _ => "run `aic explain docs/reference/formats.md` for the supported formats".to_owned(),
     };
     format!("no usable evidence for this design; {reason}")
