@@ -48,14 +48,23 @@ pub(super) fn report(v: &mut Verifier) {
         if let Some((noun, subjects)) = checks_of(&fact.value)
             && !is_used(v, fact, subjects)
         {
-            let (_, files) = unused.entry(noun).or_insert((fact.at, BTreeSet::new()));
+            let (_, files) = unused.entry(noun).or_insert((fact, BTreeSet::new()));
             files.insert(v.c.sources.get(fact.at.file).name.clone());
         }
     }
 
-    for (noun, (at, files)) in unused {
+    for (noun, (first, files)) in unused {
         let message = format!("no check used the {noun} in {}", some_of(&Vec::from_iter(files)));
-        let help = "declare this hardware in the design, or leave out the output";
-        v.report(Diagnostic::advice("AIC2001", message).at(at, "here").help(help), []);
+        let help = format!("{}, or leave out the output", missing_part(&first.value));
+        v.report(Diagnostic::advice("AIC2001", message).at(first.at, "here").help(help), []);
+    }
+}
+
+/// An imported design declares its NICs, but only the ports of a fabric are compared.
+fn missing_part(value: &Value) -> &'static str {
+    match value {
+        Value::Diagnostics { .. } | Value::Disk(_) => "declare this hardware in the design",
+        Value::Interfaces(_) | Value::Routes(_) => "declare the hosts' networks in the design",
+        _ => "attach the hosts' NICs to a fabric in the design",
     }
 }
