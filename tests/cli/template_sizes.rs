@@ -45,7 +45,7 @@ fn the_search_stops_at_an_error_that_no_count_changes() {
 
     let arguments = Vec::from_iter(command.split_whitespace().skip(1));
     let (code, out, _) = aic(directory(&[("cluster.aic", &design)]).path(), &arguments);
-    assert!(code == 1 && out.contains("no count changes this") && !out.contains("grow"), "{out}");
+    assert!(code == 1 && out.contains("stays the same") && !out.contains("grow"), "{out}");
 }
 
 /// The library's single hosts that have NVIDIA or AMD GPUs and a height.

@@ -99,7 +99,11 @@ pub fn stop_at_constant_errors(trials: &mut Trials, start: &[i64]) -> Result<(),
 
     let mut lines =
         Vec::from_iter(constant.iter().map(|(key, text)| format!("{text} ({})", key.code)));
-    lines.push("no count changes this; run `aic check` for details".into());
+    lines.push(
+        "this stays the same at 1, at twice and at four or more times each count; run `aic check` \
+        for details"
+            .into(),
+    );
     Err(Stop::NoAnswer(lines))
 }
 
