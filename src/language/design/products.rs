@@ -208,7 +208,18 @@ impl Gpu {
         let (major, minor) = self.compute_capability.as_deref()?.split_once('.')?;
         Some((major.parse().ok()?, minor.parse().ok()?))
     }
+
+    /// The first branch of NVIDIA's driver that runs this GPU. `None` if all maintained ones do.
+    pub(crate) fn oldest_nvidia_branch(&self) -> Option<u32> {
+        let generation = self.generation()?;
+        MIN_BRANCHES.iter().find(|(first, _)| generation >= *first).map(|(_, branch)| *branch)
+    }
 }
+
+/// The minimum driver branch per compute capability, newest GPUs first. Source: the driver table
+/// in the CUDA release notes.
+const MIN_BRANCHES: [((u32, u32), u32); 5] =
+    [((12, 0), 570), ((10, 3), 580), ((10, 0), 570), ((9, 0), 525), ((8, 9), 525)];
 
 shape! {
     #[derive(Eq)]

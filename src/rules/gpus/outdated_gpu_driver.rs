@@ -15,10 +15,6 @@ pub static RULE: Rule = Rule {
     ..rule!("outdated-gpu-driver")
 };
 
-/// The minimum driver branch per compute capability, newest GPUs first. Sources: the driver table
-/// in the CUDA release notes, and docs.nvidia.com, "MIG User Guide", for MIG support.
-const MIN_BRANCHES: [((u32, u32), u32); 5] =
-    [((12, 0), 570), ((10, 3), 580), ((10, 0), 570), ((9, 0), 525), ((8, 9), 525)];
 /// The last branch for Maxwell, Pascal and Volta. Source: docs.nvidia.com, "Data Center Drivers".
 const LEGACY_BRANCH: u32 = 580;
 
@@ -78,15 +74,10 @@ fn required_upgrade(
     gpu: &PoolGpu,
     model: &Gpu,
 ) -> Option<(String, &'static str)> {
-    let running = first_branch(model).map(|branch| (branch.to_string(), "to run"));
+    let running = model.oldest_nvidia_branch().map(|branch| (branch.to_string(), "to run"));
     let slicing = gpu.mig.as_ref().and(model.mig_driver.clone());
     let slicing = slicing.map(|first| (first, FOR_MIG));
     running.into_iter().chain(slicing).find(|(first, _)| version.is_before(first))
-}
-
-fn first_branch(model: &Gpu) -> Option<u32> {
-    let generation = model.generation()?;
-    MIN_BRANCHES.iter().find(|(first, _)| generation >= *first).map(|(_, branch)| *branch)
 }
 
 fn too_old(pool: &Pool, gpu: &PoolGpu, model: &Gpu, first: &str, purpose: &str) -> Diagnostic {
