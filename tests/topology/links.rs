@@ -178,6 +178,22 @@ fn a_vera_rubin_rack_has_parts_for_four_planes() {
     assert_eq!(hosts["standard"], "DR1");
 }
 
+#[test]
+fn a_vera_rubin_pool_gets_a_driver_that_knows_its_gpus() {
+    let design = |gpu: &str| {
+        let text = format!(
+            "use std\ncluster c {{ kubernetes = \"1.36\" }}\n\
+            rack nvl : vera_rubin_nvl72 {{ height = 48U }}\npool gpus {{ hosts = nvl.tray{gpu} }}\n"
+        );
+        checked(&[("cluster.aic".into(), text)].into())
+    };
+    let is_outdated = |gpu| design(gpu).diagnostics.iter().any(|found| found.code == "AIC0808");
+
+    assert!(build_bundle(&design(""))["install/gpu-operator/values.yaml"].contains("610.57.04"));
+    assert!(!is_outdated(""));
+    assert!(is_outdated(", gpu { driver = \"595\" }"));
+}
+
 const NICS: &[&str] = &[
     "ethernet_1g_dual",
     "ethernet_10g",

@@ -183,7 +183,8 @@ shape! {
 
 shape! {
     PoolGpu = "gpu", "GPU settings of the pool. Optional for NVIDIA and AMD GPUs." {
-        derived driver: Version = "580 for NVIDIA (595 on Ubuntu 26.04), 7.0 for AMD",
+        derived driver: Version =
+            "580 for NVIDIA (595 on Ubuntu 26.04, 610 for Rubin), 7.0 for AMD",
             "Driver branch (`580`) or \
             version.";
         default allocation: Allocation = "device_plugin", "Mechanism that allocates GPUs to pods.";

@@ -217,9 +217,10 @@ impl Gpu {
 }
 
 /// The minimum driver branch per compute capability, newest GPUs first. Source: the driver table
-/// in the CUDA release notes.
-const MIN_BRANCHES: [((u32, u32), u32); 5] =
-    [((12, 0), 570), ((10, 3), 580), ((10, 0), 570), ((9, 0), 525), ((8, 9), 525)];
+/// in the CUDA release notes. For Rubin, 610 is the first branch of NVIDIA/open-gpu-kernel-modules
+/// that registers the chip GR100.
+const MIN_BRANCHES: [((u32, u32), u32); 6] =
+    [((12, 0), 570), ((10, 7), 610), ((10, 3), 580), ((10, 0), 570), ((9, 0), 525), ((8, 9), 525)];
 
 shape! {
     #[derive(Eq)]

@@ -145,10 +145,13 @@ impl Builder<'_, '_> {
         let hosts: Vec<HostId> = r.ids("hosts").unwrap_or_default();
         let model = hosts.first().and_then(|host| design.hosts[*host].system.gpu_model());
 
-        // A newer operating system can lack an image of the usual branch.
+        // A newer operating system can lack an image of the usual branch, and a newer GPU can need
+        // a later one.
         let release = r.group("os").and_then(|os| Os::parse(&os.text("release")?));
-        let oldest = release.unwrap_or(design.cluster.os).oldest_nvidia_branch();
-        let nvidia = oldest.map_or(NVIDIA_DRIVER, |oldest| oldest.max(NVIDIA_DRIVER)).to_string();
+        let for_system = release.unwrap_or(design.cluster.os).oldest_nvidia_branch();
+        let models = hosts.iter().filter_map(|host| design.hosts[*host].system.gpu_model());
+        let for_gpus = models.filter_map(|gpu| gpu.oldest_nvidia_branch());
+        let nvidia = for_gpus.chain(for_system).fold(NVIDIA_DRIVER, u32::max).to_string();
         let driver = match model.and_then(|gpu| gpu.vendor()) {
             Some(GpuVendor::Nvidia) => Some(nvidia.as_str()),
             Some(GpuVendor::Amd) => Some(AMD_DRIVER),
