@@ -90,10 +90,13 @@ fn edit_that_keeps(dropped: &[Extra], old: &World, new: &World) -> String {
         format!("set `extras = [{}]` in the cluster", names.join(", "))
     };
 
-    // A new volume would replace the pod, and so erase the history.
-    let had_chart = releases(old.side).contains_key(PROMETHEUS.name);
-    if dropped.contains(&Extra::Monitoring) && had_chart && old.side.metrics_class().is_none() {
+    let Some(deployed) = releases(old.side).remove(PROMETHEUS.name) else { return edit };
+    if dropped.contains(&Extra::Monitoring) && old.side.metrics_class().is_none() {
+        // A new volume would replace the pod, and so erase the history.
         edit += ", and write `@allow(ephemeral-metrics, \"deployed without a volume\")` above it";
+        if deployed.version != PROMETHEUS.version {
+            edit += "; the newer chart restarts Prometheus, which erases its history";
+        }
     }
     edit
 }

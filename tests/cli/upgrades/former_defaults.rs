@@ -31,7 +31,8 @@ fn the_printed_edits_keep_the_installer_and_the_alerts() {
     let project = Project::released("0.12.0", "workers");
     let said = project.run("build", false);
     let allowance = r#"@allow(ephemeral-metrics, "deployed without a volume")"#;
-    for edit in ["add `control_plane : managed {}`", OBSERVABILITY, allowance] {
+    for edit in ["add `control_plane : managed {}`", OBSERVABILITY, allowance, "erases its history"]
+    {
         assert!(said.contains(edit), "{said}");
     }
 
