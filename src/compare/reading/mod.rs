@@ -97,6 +97,19 @@ impl Side<'_> {
         self.json(provision::PATH)
     }
 
+    /// The Kubernetes release that the bundle installs, such as `1.36.8+k3s1`. `None` if a
+    /// provider or the site chooses it.
+    pub(super) fn installed_release(&self, install_plan: &InstallPlan) -> Option<String> {
+        if let Some(release) = install_plan.release.strip_prefix('v') {
+            return Some(release.to_owned());
+        }
+
+        // Talos has no install plan. Its release is an option of `talosctl gen config`.
+        let page = self.read("hosts/README.md")?;
+        let (_, after_option) = page.split_once(" --kubernetes-version ")?;
+        Some(after_option.split_whitespace().next()?.trim_start_matches('v').to_owned())
+    }
+
     /// The parts of the install plan that `T` has.
     pub(super) fn of_install_plan<T: DeserializeOwned>(&self) -> Result<T, String> {
         self.json(provision::PATH)

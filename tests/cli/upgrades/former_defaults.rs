@@ -108,5 +108,6 @@ fn follows_pins(change: &serde_json::Value) -> bool {
     let mut fields = change["fields"].as_array().into_iter().flatten().peekable();
     object.starts_with("Install plan")
         || object == "Container runtime"
+        || change["fields"][0]["path"] == "kubernetes"
         || fields.peek().is_some() && fields.all(is_pinned)
 }

@@ -91,6 +91,25 @@ fn every_project_upgrades_and_keeps_its_assignments() {
 }
 
 #[test]
+fn a_newer_patch_release_of_kubernetes_is_an_upgrade_step() {
+    let commands = [("training", "upgrade.yml"), ("chat", "upgrade.yml"), ("talos", "upgrade-k8s")];
+    for (name, command) in commands {
+        let project = Project::released("0.12.0", name);
+        // NVIDIA allows no upgrade that skips a release.
+        if project.read("cluster.aic").contains("rdma") {
+            let step = "\naddon network_operator { version = \"26.7.1\" }\n";
+            project.write("cluster.aic", &(project.read("cluster.aic") + step));
+        }
+
+        let rollout = project.run("rollout build", true);
+        assert!(rollout.contains("Upgrade Kubernetes") && rollout.contains(command), "{rollout}");
+
+        project.upgrade("build");
+        assert!(!project.run("rollout build", true).contains("Upgrade Kubernetes"));
+    }
+}
+
+#[test]
 fn every_locked_project_has_a_bundle() {
     for release in RELEASES {
         for folder in std::fs::read_dir(releases::designs(release)).unwrap().flatten() {

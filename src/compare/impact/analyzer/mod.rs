@@ -77,12 +77,23 @@ pub(crate) fn changes(
     let (old_install, new_install) = (old_install?, new_install?);
     let kept_files = old_install.files_left_by(&new_install);
     analyzer.runtime(runtime::raised(&old_install, &new_install));
+    let installed = old.installed_release(&old_install).zip(new.installed_release(&new_install));
     let (old_os, new_os) = (old_install.os, new_install.os);
 
     let [from, to] = [&before.cluster, &after.cluster];
     if !from.name.is_empty() && !to.name.is_empty() {
-        let fact = versions::kubernetes(&from.kubernetes, &to.kubernetes, !new_os.is_empty());
-        analyzer.setting(Setting::Version, "kubernetes", [&from.kubernetes, &to.kubernetes], fact);
+        // The same minor version gets a newer patch release from a newer `aic`. The releases of
+        // two distributions have no order.
+        let stated = [&*from.kubernetes, &*to.kubernetes];
+        let releases = match &installed {
+            Some((old, new)) if from.distribution == to.distribution => [&**old, &**new],
+            _ => stated,
+        };
+        if releases[0] != releases[1] {
+            let fact = versions::kubernetes(releases[0], releases[1], !new_os.is_empty());
+            let shown = if stated[0] == stated[1] { releases } else { stated };
+            analyzer.setting(Setting::Version, "kubernetes", shown, fact);
+        }
         analyzer.setting(
             Setting::Distribution,
             "distribution",
