@@ -39,15 +39,24 @@ pub fn search(trials: &mut Trials, answer: &[i64]) -> Result<Outcome, Stop> {
     let tolerated = BTreeSet::from_iter(trials.obstacles(answer)?.keys().copied());
     let mut search = Search { trials, tolerated, final_obstacles: BTreeSet::new() };
     let mut outcome = Outcome::default();
+    let mut depending_on_several = BTreeSet::new();
 
     for first in answer[0].saturating_sub(WINDOW).max(0)..answer[0] {
         let values = [&[first], &answer[1..]].concat();
+        // Where several parameters matter, scanning each alone proves little. It is then tried only
+        // for the nearest value, and equal obstacles need no further probes.
+        let is_nearest = first + 1 == answer[0];
+        let obstacles = search.obstacles(&values)?;
+        if !is_nearest && depending_on_several.contains(&obstacles) {
+            continue;
+        }
+
         let relevant = search.relevant(&values)?;
         // At zero, nearly every design selects nothing, which no other parameter fixes.
         outcome.only_probed |= relevant.is_empty() && first > 0;
         outcome.held_others |= relevant.len() > 1;
-        // Scanning each alone proves little, so it is tried only where it is most likely to help.
-        if relevant.len() > 1 && first + 1 < answer[0] {
+        if relevant.len() > 1 && !is_nearest {
+            depending_on_several.insert(obstacles);
             continue;
         }
 

@@ -23,6 +23,9 @@ use trials::{Class, Key, Stop, Trials};
 /// Every value up to this distance below the answer is tried, because passing values have gaps.
 const WINDOW: i64 = 128;
 
+/// The window while other parameters still fall, because each change of theirs voids the trials.
+const NEAR: i64 = 8;
+
 /// Above this value, a design is slow enough to make large steps worth their trials.
 const LARGE: i64 = 32;
 
@@ -149,7 +152,7 @@ fn lower_in_order(trials: &mut Trials, values: &mut [i64]) -> Result<Vec<Paramet
     for index in 1..values.len() {
         bisect(trials, values, index)?;
     }
-    (0..values.len()).map(|index| lower(trials, values, index)).collect()
+    (0..values.len()).map(|index| lower(trials, values, index, WINDOW)).collect()
 }
 
 /// The value behind each assertion that compares one with a limit, such as the days of a job.
@@ -225,9 +228,17 @@ fn lower_all(trials: &mut Trials, values: &mut [i64]) -> Result<Vec<Parameter>, 
             continue;
         }
 
+        for index in 0..values.len() {
+            let window = if values[index] > LARGE { NEAR } else { WINDOW };
+            lower(trials, values, index, window)?;
+        }
+        if values != before {
+            continue;
+        }
+
         let mut parameters = Vec::new();
         for index in 0..values.len() {
-            parameters.push(lower(trials, values, index)?);
+            parameters.push(lower(trials, values, index, WINDOW)?);
         }
         if values == before {
             return Ok(parameters);
@@ -272,12 +283,17 @@ fn bisect(trials: &mut Trials, values: &mut [i64], index: usize) -> Result<(), S
     Ok(())
 }
 
-/// Sets one parameter to its smallest value that adds no obstacle.
-fn lower(trials: &mut Trials, values: &mut [i64], index: usize) -> Result<Parameter, Stop> {
+/// Sets one parameter to its smallest value that adds no obstacle, at most `window` below.
+fn lower(
+    trials: &mut Trials,
+    values: &mut [i64],
+    index: usize,
+    window: i64,
+) -> Result<Parameter, Stop> {
     let tolerated = set_of(trials.obstacles(values)?.keys().copied());
     let mut reasons = BTreeMap::<Key, Reason>::new();
 
-    for value in values[index].saturating_sub(WINDOW).max(0)..=values[index] {
+    for value in values[index].saturating_sub(window).max(0)..=values[index] {
         values[index] = value;
         let obstacles = trials.obstacles(values)?;
         if obstacles.keys().all(|key| tolerated.contains(key)) {
