@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::WINDOW;
 use super::trials::{Class, Key, Stop, Trials};
+use super::{WINDOW, with_value};
 
 /// Every value of another parameter up to this is tried. Above it, the steps grow.
 const DENSE: i64 = 16;
@@ -91,11 +91,12 @@ impl Search<'_, '_> {
             return Ok(BTreeSet::new());
         }
 
+        let probes_of = |index| probes(values[index]).map(|value| with_value(values, index, value));
+        self.trials.prepare((1..values.len()).flat_map(probes_of).collect())?;
+
         let (mut relevant, mut unchanged) = (BTreeSet::new(), obstacles.clone());
         for index in 1..values.len() {
-            for value in probes(values[index]) {
-                let mut other = values.to_vec();
-                other[index] = value;
+            for other in probes_of(index) {
                 let found = self.obstacles(&other)?;
 
                 // A worse obstacle hides the others, which says nothing about them.
@@ -123,7 +124,7 @@ impl Search<'_, '_> {
     /// Finds a value of one parameter that passes. Between two steps with different obstacles, a
     /// narrow range can pass, so such a step is halved.
     fn scan(&mut self, values: &[i64], index: usize) -> Result<Option<Vec<i64>>, Stop> {
-        let with = |value: i64| [&values[..index], &[value], &values[index + 1..]].concat();
+        let with = |value: i64| with_value(values, index, value);
         let (mut low, end) = (0, range(values[index]));
         let mut steps = Vec::new();
 

@@ -18,7 +18,7 @@ use crate::generate::project::Target;
 use crate::plan::simulate::failures::{Dependencies, Topic};
 use crate::plan::topology::storage::erasure;
 use crate::support::base::compact::{Order as _, set_of};
-use trials::{Class, Key, Stop, Trials};
+use trials::{BATCH, Class, Key, Stop, Trials};
 
 /// Every value up to this distance below the answer is tried, because passing values have gaps.
 const WINDOW: i64 = 128;
@@ -293,7 +293,14 @@ fn lower(
     let tolerated = set_of(trials.obstacles(values)?.keys().copied());
     let mut reasons = BTreeMap::<Key, Reason>::new();
 
-    for value in values[index].saturating_sub(window).max(0)..=values[index] {
+    let (lowest, highest) = (values[index].saturating_sub(window).max(0), values[index]);
+    for (step, value) in (lowest..=highest).enumerate() {
+        // A small value often passes at once, which would waste the rest of a batch.
+        if highest > LARGE && step.is_multiple_of(BATCH) {
+            let next = (value..highest).take(BATCH);
+            trials.prepare(next.map(|value| with_value(values, index, value)).collect())?;
+        }
+
         values[index] = value;
         let obstacles = trials.obstacles(values)?;
         if obstacles.keys().all(|key| tolerated.contains(key)) {
@@ -318,6 +325,12 @@ fn lower(
     let mut ruled_out_by = Vec::from_iter(reasons.into_values().rev());
     ruled_out_by.order_by_key(|reason| std::cmp::Reverse(reason.values.last().copied()));
     Ok(Parameter { name: trials.names[index].clone(), value: values[index], ruled_out_by })
+}
+
+fn with_value(values: &[i64], index: usize, value: i64) -> Vec<i64> {
+    let mut changed = values.to_vec();
+    changed[index] = value;
+    changed
 }
 
 impl Reason {

@@ -10,10 +10,13 @@ use crate::generate::Compilation;
 use crate::generate::project::Target;
 use crate::language::lang::Options;
 use crate::plan::nodes::placement::Proof;
-use crate::support::base::{Severity, Span};
+use crate::support::base::{Severity, Span, parallel};
 
 const MOST_TRIALS: usize = 3000;
 const MOST_HOSTS: usize = 16_384;
+/// The most designs that are compiled at once. It does not depend on the number of CPUs, so that
+/// the search is the same on every machine.
+pub const BATCH: usize = 16;
 pub const FAILED_ASSERT: &str = "AIC0120";
 const UNCHECKED_ASSERT: &str = "AIC0122";
 
@@ -52,14 +55,39 @@ impl From<String> for Stop {
     }
 }
 
+/// The labels and notes of diagnostics, which have the values that an assertion compares.
+type Labels = BTreeMap<Option<Span>, String>;
+
+/// What the search keeps of one compilation.
+struct Trial {
+    obstacles: Obstacles,
+    labels: Labels,
+    hosts: usize,
+}
+
+impl Trial {
+    fn run(target: &Target, common: &CompileArgs, options: Options) -> Result<Self, String> {
+        let c = compile_with(&target.disk, target, common, options, false)?;
+        let labels = c.diagnostics.iter().map(|diagnostic| {
+            (diagnostic.span(), format!("{:?}{:?}", diagnostic.labels, diagnostic.notes))
+        });
+        Ok(Self {
+            obstacles: obstacles(&c, common.deny_warnings),
+            labels: labels.collect(),
+            hosts: c.design.hosts.len(),
+        })
+    }
+}
+
 pub struct Trials<'a> {
     pub names: &'a [String],
     target: &'a Target,
     common: &'a CompileArgs,
+    /// Advice is no obstacle, and some of it needs a second plan of each fabric.
+    without_advice: CompileArgs,
     options: Options,
     known: BTreeMap<Vec<i64>, Rc<Obstacles>>,
-    /// The labels of each trial's diagnostics, which have the values that an assertion compares.
-    labels: BTreeMap<Vec<i64>, BTreeMap<Option<Span>, String>>,
+    labels: BTreeMap<Vec<i64>, Labels>,
     /// The failed trials with more than [`MOST_HOSTS`]. Larger ones would take minutes.
     huge: Vec<Vec<i64>>,
     /// The parameter whose growth has removed an error. `None` if none has.
@@ -76,7 +104,8 @@ impl<'a> Trials<'a> {
         let lock = Some(format!("{}.none", target.lock));
         let options = Options { lock, ..options(target, common)? };
         let (known, labels, huge, remedies) = Default::default();
-        Ok(Self { names, target, common, options, known, labels, huge, remedies })
+        let without_advice = CompileArgs { hides_advice: true, ..common.clone() };
+        Ok(Self { names, target, common, without_advice, options, known, labels, huge, remedies })
     }
 
     pub fn count(&self) -> usize {
@@ -142,19 +171,18 @@ impl<'a> Trials<'a> {
     }
 
     pub fn compile(&self, values: &[i64]) -> Result<Compilation, String> {
+        self.run(self.options_for(values))
+    }
+
+    fn options_for(&self, values: &[i64]) -> Options {
         let mut options = self.options.clone();
         options.set.extend(self.names.iter().cloned().zip(values.iter().map(i64::to_string)));
-        self.run(options)
+        options
     }
 
     pub fn obstacles(&mut self, values: &[i64]) -> Result<Rc<Obstacles>, Stop> {
-        if let Some(known) = self.known.get(values) {
-            return Ok(known.clone());
-        }
-
-        let is_below = |huge: &&Vec<i64>| huge.iter().zip(values).all(|(low, high)| low <= high);
-        if let Some(huge) = self.huge.iter().find(is_below) {
-            return Ok(self.known[huge].clone());
+        if let Some(known) = self.known_obstacles(values) {
+            return Ok(known);
         }
 
         let settings = self.settings(values).join(" ");
@@ -166,16 +194,43 @@ impl<'a> Trials<'a> {
         }
         show_progress(&format!("design {}: {settings}", self.count() + 1));
 
-        let c = self.compile(values)?;
-        let found = obstacles(&c, self.common.deny_warnings);
-        if c.design.hosts.len() > MOST_HOSTS && found.keys().any(|key| key.class == Class::Error) {
-            self.huge.push(values.to_vec());
+        let trial = Trial::run(self.target, &self.without_advice, self.options_for(values))?;
+        Ok(self.record(values.to_vec(), trial))
+    }
+
+    /// Compiles designs in parallel whose obstacles the caller is about to ask for.
+    pub fn prepare(&mut self, mut designs: Vec<Vec<i64>>) -> Result<(), Stop> {
+        designs.retain(|values| self.known_obstacles(values).is_none());
+        designs.truncate(MOST_TRIALS.saturating_sub(self.count()));
+
+        for batch in designs.chunks(BATCH) {
+            let settings = self.settings(&batch[0]).join(" ");
+            show_progress(&format!("design {}: {settings}", self.count() + 1));
+
+            let (target, common) = (self.target, &self.without_advice);
+            let options = Vec::from_iter(batch.iter().map(|values| self.options_for(values)));
+            let trials = parallel::consume(options, |options| Trial::run(target, common, options));
+            for (values, trial) in batch.iter().zip(trials) {
+                self.record(values.clone(), trial?);
+            }
         }
-        let labels = c.diagnostics.iter().map(|diagnostic| {
-            (diagnostic.span(), format!("{:?}{:?}", diagnostic.labels, diagnostic.notes))
-        });
-        self.labels.insert(values.to_vec(), labels.collect());
-        Ok(self.known.entry(values.to_vec()).or_insert(found.into()).clone())
+        Ok(())
+    }
+
+    /// A design that is no smaller than a huge one is taken to have its obstacles.
+    fn known_obstacles(&self, values: &[i64]) -> Option<Rc<Obstacles>> {
+        let is_below = |huge: &&Vec<i64>| huge.iter().zip(values).all(|(low, high)| low <= high);
+        let known =
+            self.known.get(values).or_else(|| self.known.get(self.huge.iter().find(is_below)?));
+        known.cloned()
+    }
+
+    fn record(&mut self, values: Vec<i64>, trial: Trial) -> Rc<Obstacles> {
+        if trial.hosts > MOST_HOSTS && trial.obstacles.keys().any(|key| key.class == Class::Error) {
+            self.huge.push(values.clone());
+        }
+        self.labels.insert(values.clone(), trial.labels);
+        self.known.entry(values).or_insert(trial.obstacles.into()).clone()
     }
 
     /// The values with the smallest sum among the trials that have passed.
