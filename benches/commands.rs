@@ -18,7 +18,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::Instant;
 
 /// Each command is a label, a project directory and a command line.
-const COMMANDS: [(&str, &str, &str); 12] = [
+const COMMANDS: [(&str, &str, &str); 13] = [
     ("check", "plain", "aic check"),
     ("build", "plain", "aic build"),
     ("unchanged rebuild", "plain", "aic build"),
@@ -30,18 +30,25 @@ const COMMANDS: [(&str, &str, &str); 12] = [
     ("diff, all rail addresses", "plain", "aic diff cluster.aic moved.aic --allow drain"),
     ("build with a lock", "locked", "aic build"),
     ("capacity --failures", "plain", "aic capacity --failures"),
+    ("build of a layer", "layer", "aic build"),
     ("jrsonnet", "plain", "jrsonnet -y --format yaml --tla-code n=HOSTS cluster.jsonnet"),
 ];
 
 /// With 15 rounds, the ratio of two medians varies by about 10% between runs.
-const ROUNDS: usize = 99;
+fn rounds(hosts: usize) -> usize {
+    match hosts {
+        ..=100 => 99,
+        101..=1000 => 33,
+        _ => 7,
+    }
+}
 
 /// The number of commands that a baseline also runs.
-const IN_BASELINE: usize = 10;
+const IN_BASELINE: usize = 11;
 
 /// Pairs of indices into `COMMANDS`.
-const RATIOS: [(usize, usize); 8] =
-    [(1, 3), (2, 1), (4, 0), (5, 0), (6, 1), (7, 1), (8, 1), (11, 1)];
+const RATIOS: [(usize, usize); 9] =
+    [(1, 3), (2, 1), (4, 0), (5, 0), (6, 1), (7, 1), (8, 1), (12, 1), (12, 11)];
 
 fn main() {
     let mut sizes = Vec::new();
@@ -85,14 +92,26 @@ fn run(dir: &Path, line: &str) -> f64 {
 
 fn assert_expected(dir: &Path, line: &str, status: ExitStatus) {
     // The design has single points of failure, and new addresses can block connections.
-    let is_expected = ["--failures", "drain", "wrong.aic"].iter().any(|end| line.ends_with(end))
-        && status.code() == Some(1);
+    let is_expected =
+        ["--failures", "drain", "wrong.aic", "5kW"].iter().any(|end| line.ends_with(end))
+            && status.code() == Some(1);
     assert!(status.success() || is_expected, "`{line}` failed in {}", dir.display());
 }
 
 fn write(path: &Path, text: &str) {
     path.parent().map_or(Ok(()), fs::create_dir_all).expect("failed to create a directory");
     fs::write(path, text).expect("failed to write an input file");
+}
+
+/// The design without its LAN, its control plane and the settings of both.
+fn layer(design: &str) -> String {
+    let (before, rest) = design.split_once("fabric inband").expect("the Ethernet fabric");
+    let (_, after) = rest.split_once("network rail").expect("the rail networks");
+    let text = format!("{before}network rail{after}");
+
+    let of_installer = ["distribution", "pods ", "services ", "if index < 3", "control_plane"];
+    let is_kept = |line: &&str| !of_installer.iter().any(|it| line.trim_start().starts_with(it));
+    Vec::from_iter(text.lines().filter(is_kept)).join("\n")
 }
 
 fn create_projects(root: &Path, hosts: usize, aic: &str) {
@@ -102,6 +121,7 @@ fn create_projects(root: &Path, hosts: usize, aic: &str) {
     write(&root.join("plain/edited.aic"), &text.replace("job:1", "job:2"));
     write(&root.join("plain/grown.aic"), &design(hosts + 4));
     write(&root.join("plain/moved.aic"), &text.replace("172.16.0.0", "172.20.0.0"));
+    write(&root.join("layer/cluster.aic"), &layer(&text));
     write(&root.join("locked/cluster.aic"), &text);
     run(&root.join("locked"), &format!("{aic} lock"));
     run(&root.join("plain"), &format!("{aic} build"));
@@ -112,12 +132,6 @@ fn create_projects(root: &Path, hosts: usize, aic: &str) {
         .expect("failed to copy the cabling list");
 }
 
-/// The number of commands that take part in a round. On a large design, only `check` and `build`
-/// take part in all rounds, and the other commands in 15 of them.
-fn commands_in(round: usize, hosts: usize) -> usize {
-    if hosts <= 1000 || round.is_multiple_of(7) { COMMANDS.len() } else { 2 }
-}
-
 /// The commands take turns, so that a change in machine load affects all of them.
 fn speed(root: &Path, hosts: usize) {
     let has_jrsonnet = Command::new("jrsonnet").arg("--version").output().is_ok();
@@ -125,11 +139,11 @@ fn speed(root: &Path, hosts: usize) {
     let programs = &["aic", "baseline"][..1 + usize::from(std::env::var_os("BASELINE").is_some())];
     programs.iter().for_each(|program| create_projects(&root.join(program), hosts, program));
     let mut times = vec![vec![Vec::new(); commands.len()]; programs.len()];
-    for round in 0..ROUNDS {
+    for round in 0..rounds(hosts) {
         for program in programs {
-            run(&root.join(program).join("plain"), "rm -rf build copy");
+            run(&root.join(program), "rm -rf plain/build plain/copy layer/build");
         }
-        for (index, (_, dir, line)) in commands.iter().enumerate().take(commands_in(round, hosts)) {
+        for (index, (_, dir, line)) in commands.iter().enumerate() {
             let mut turns = Vec::from_iter(programs.iter().zip(&mut times));
             turns.truncate(if index < IN_BASELINE { 2 } else { 1 });
             // The second program reuses the memory pages that the first one has just freed.
@@ -206,9 +220,12 @@ fn sizing() {
     let root = tempfile::tempdir().expect("failed to create a temporary directory");
     let template = include_str!("../examples/production/cluster.aic");
     write(&root.path().join("cluster.aic"), template);
-    let search = "aic capacity --set tokens=1000000000000 --minimize gpu_racks infra_racks \
-        job_hosts spare_hosts cpu_hosts control_hosts ceph_hosts";
-    println!("{:9.1} ms  capacity --minimize", median_of_runs(root.path(), search));
+    let search = "capacity --minimize gpu_racks infra_racks job_hosts spare_hosts cpu_hosts \
+        control_hosts ceph_hosts";
+    for setting in ["tokens=3000000000000", "rack_power=5kW"] {
+        let time = median_of_runs(root.path(), &format!("aic {search} --set {setting}"));
+        println!("{time:9.1} ms  capacity --minimize --set {setting}");
+    }
 
     for hosts in [16, 160] {
         let racks = hosts / 3 + 1;
