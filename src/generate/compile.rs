@@ -58,6 +58,8 @@ pub struct Compilation {
     single_points: OnceLock<Vec<SinglePoint>>,
     /// Set when the design is lowered, because some assumptions depend on the bundle's files.
     pub(crate) chosen: OnceLock<Vec<Choice>>,
+    /// Set when the design is lowered: the namespaces that the bundle uses, but does not create.
+    pub(crate) needed_namespaces: OnceLock<Vec<String>>,
     /// Set when the workloads are generated, because it follows from their final objects.
     pub(crate) recoveries: OnceLock<Recoveries>,
     /// Set when the workloads are generated, for the jobs whose names depend on their hashes.
@@ -143,6 +145,7 @@ impl Compilation {
         self.flows.take();
         self.single_points.take();
         self.chosen.take();
+        self.needed_namespaces.take();
         self.recoveries.take();
         self.job_names.take();
         self.device_privileges.take();
@@ -497,6 +500,7 @@ impl Planned {
             recoveries: OnceLock::new(),
             job_names: OnceLock::new(),
             chosen: OnceLock::new(),
+            needed_namespaces: OnceLock::new(),
             device_privileges: OnceLock::new(),
             parsed_lock: self.parsed_lock,
             passed_rules: self.passed_rules,

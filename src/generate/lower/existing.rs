@@ -3,27 +3,26 @@
 
 use std::collections::BTreeSet;
 
-use super::Content;
+use super::needs::Need;
 use super::needs::existing::declared;
 pub use super::needs::existing::{brought, release};
-use super::needs::{self, Need};
 use crate::generate::Compilation;
 
 /// The kind and name of each existing object that the bundle depends on.
 pub fn objects(c: &Compilation) -> BTreeSet<(&'static str, String)> {
     let mut all = declared(c);
     all.retain(|(kind, _)| *kind != "Namespace");
-    for need in of_bundle(c) {
-        if need.kind == "Namespace" {
-            all.insert(("Namespace", need.name));
-        }
+
+    if c.needed_namespaces.get().is_none() {
+        super::unmirrored(c);
+    }
+    for name in c.needed_namespaces.get().into_iter().flatten() {
+        all.insert(("Namespace", name.clone()));
     }
     all
 }
 
-fn of_bundle(c: &Compilation) -> Vec<Need> {
-    match super::unmirrored(c).files.get(needs::PATH) {
-        Some(Content::Text(table)) => needs::read(table),
-        _ => Vec::new(),
-    }
+pub(super) fn namespaces(needs: &[Need]) -> Vec<String> {
+    let of_kind = needs.iter().filter(|need| need.kind == "Namespace");
+    of_kind.map(|need| need.name.clone()).collect()
 }

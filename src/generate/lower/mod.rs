@@ -130,6 +130,7 @@ pub(crate) fn patched(c: &Compilation) -> (Artifacts, patches::Applied) {
     artifacts::waits::name_runs(c, &mut artifacts);
     let copied = artifacts.users_objects();
     let needs = needs::Needs::of(c, &artifacts, &copied, &programs);
+    c.needed_namespaces.get_or_init(|| existing::namespaces(&needs.list));
     let effects = effects::of_hosts(c, &artifacts);
     let settings = Arc::new(settings::Settings::of(c, &artifacts, &copied, &applied));
     c.chosen.get_or_init(|| choices::collect(c, &artifacts));
