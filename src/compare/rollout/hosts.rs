@@ -51,7 +51,7 @@ impl<'a> Rollout<'a> {
         Action::playbook(&format!("site.yml --skip-tags addons --limit {}{options}", limit(hosts)))
     }
 
-    fn is_upgraded_by_playbook(&self) -> bool {
+    pub(super) fn is_upgraded_by_playbook(&self) -> bool {
         self.has_playbooks() && !self.changes(&[Stage::Upgrade]).is_empty()
     }
 

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use super::stages::Stage;
 use super::{Action, Change, Event, Impact, Rollout, Task, names, select};
 use crate::compare::reading::plan::Workload;
+use crate::support::versions::minor;
 
 /// Tasks that stay together. Without a dependency, the phases run in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -69,7 +70,11 @@ impl Rollout<'_> {
             Upgrade => {
                 vec![
                     self.disks(),
-                    self.upgrade(),
+                    if self.defers_upgrade() {
+                        Task::new("No upgrade", &[])
+                    } else {
+                        self.upgrade()
+                    },
                     self.stop_gpu_pods(),
                     self.withdraw_mode_argument(),
                     self.release_rails(),
@@ -91,8 +96,8 @@ impl Rollout<'_> {
             }
             Leave => vec![self.leave(), self.network_of_removed_hosts()],
             Hosts => {
-                let mut tasks =
-                    vec![self.host_networks(), self.rolled_platform(), self.host_settings()];
+                let mut tasks = Vec::from_iter(self.defers_upgrade().then(|| self.upgrade()));
+                tasks.extend([self.host_networks(), self.rolled_platform(), self.host_settings()]);
                 tasks.extend((!self.labels_before_partitions()).then(|| self.partitions()));
                 tasks
             }
@@ -175,6 +180,13 @@ impl Rollout<'_> {
         let is_config = |change: &&Change| change.subject.kind() == "SriovNetworkPoolConfig";
         self.comparison.work.mode_arguments.follow_operator()
             && self.changes(&[Stage::Objects]).iter().any(is_config)
+    }
+
+    /// upgrade.yml also applies the host settings, so it waits with them. The new add-ons can need
+    /// a new minor version, but no new patch release.
+    fn defers_upgrade(&self) -> bool {
+        let [old, new] = [self.before, self.after].map(|plan| minor(&plan.cluster.kubernetes));
+        old == new && self.is_upgraded_by_playbook() && self.awaits_rdma_mode()
     }
 
     /// The phase after which the pods on some hosts can be evicted. A server that the change moves
