@@ -176,9 +176,19 @@ impl Restarts {
         let mut order = Vec::from_iter(displaced);
         order.order_by_key(|(id, _)| (self.is_job[*id], std::cmp::Reverse(self.tasks[*id].size)));
 
-        let now = self.refill(&order, true, &is_usable);
+        // A job that does not fit alone does not fit beside others either, and is quicker to try.
+        let has_only_jobs = order.iter().all(|(id, _)| self.is_job[*id]);
+        let alone = has_only_jobs.then(|| self.refill(&order, false, &is_usable));
+        let now = match &alone {
+            Some(counts) if counts.iter().all(|count| *count == 0) => counts.clone(),
+            _ => self.refill(&order, true, &is_usable),
+        };
+
         let is_short = order.iter().zip(&now).any(|((_, gangs), count)| *count < gangs.len());
-        let later = if is_short { self.refill(&order, false, &is_usable) } else { now.clone() };
+        let later = match is_short {
+            true => alone.unwrap_or_else(|| self.refill(&order, false, &is_usable)),
+            false => now.clone(),
+        };
 
         let mut moved = Vec::with_capacity(order.len());
         for (index, (task, gangs)) in order.iter().enumerate() {
