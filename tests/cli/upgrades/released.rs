@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use aic::internal::base::parallel;
+
 use super::{CURRENT_HEADER, POOLS, Project};
 use crate::common::releases::{self, MISTAKES, RELEASES};
 use crate::common::{assert_file, assert_part_of, is_whole, some};
@@ -76,11 +78,12 @@ fn every_project_upgrades_and_keeps_its_assignments() {
     // The largest example takes as long as all others.
     let projects = projects.filter(|(_, name)| is_whole() || *name != "atlas");
 
-    let mut record = String::new();
-    for (release, name) in some(projects, 17) {
-        record += &format!("{release}/{name}\n");
+    let records = parallel::each(&some(projects, 37), 2, |(release, name)| {
+        let mut record = format!("{release}/{name}\n");
         record.extend(upgrade(release, name).iter().map(|loss| format!("  {loss}\n")));
-    }
+        record
+    });
+    let record = records.concat();
 
     let path = format!("{}/{RECORD}", env!("CARGO_MANIFEST_DIR"));
     if is_whole() {
