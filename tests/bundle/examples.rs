@@ -298,7 +298,7 @@ fn designs_of_older_releases_have_no_errors() {
         let mut folders = Vec::from_iter(designs.map(|entry| entry.unwrap().path()));
         folders.sort();
         folders.reverse();
-        for folder in crate::common::sample(folders, 3) {
+        for folder in some(crate::common::sample(folders, 3), 3) {
             let checked = aic::check(
                 &Disk { root: folder.clone() },
                 "cluster.aic",

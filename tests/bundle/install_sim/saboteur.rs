@@ -213,7 +213,8 @@ fn sites() -> BTreeMap<&'static str, (Compilation, Bundle)> {
         let bundle = Bundle::read(&build_bundle(&c));
         (name, (c, bundle))
     };
-    designs.into_iter().map(build).collect()
+    // The largest example takes as long as all others.
+    designs.into_iter().filter(|(name, _)| is_whole() || *name != "atlas").map(build).collect()
 }
 
 #[test]
