@@ -82,6 +82,15 @@ def rollout_commands() -> list[str]:
     return [line for block, check in found for line in (block or check).splitlines()]
 
 
+def accept_losses(output: str) -> None:
+    """Writes the lines that a refused build has printed to aic.accept."""
+    lines = re.findall(r"^\s*(\S.*) # REASON$", output, re.MULTILINE)
+    assert lines, f"the build failed, and printed no line for aic.accept:\n{output}"
+    for line in lines:
+        print(f"  accepted: {line}", flush=True)
+    Path("aic.accept").write_text("".join(f"{line} # The lab expects this loss.\n" for line in lines))
+
+
 def upgrade(*options: str) -> str:
     """Builds a project whose `build` is from an earlier release, and accepts its losses.
 
@@ -92,13 +101,7 @@ def upgrade(*options: str) -> str:
     if first.returncode == 0:
         return rollout
 
-    output = first.stdout + first.stderr
-    lines = re.findall(r"^\s*(\S.*) # REASON$", output, re.MULTILINE)
-    assert lines, f"the build failed, and printed no line for aic.accept:\n{output}"
-    for line in lines:
-        print(f"  accepted: {line}", flush=True)
-    Path("aic.accept").write_text("".join(f"{line} # The lab expects this loss.\n" for line in lines))
-
+    accept_losses(first.stdout + first.stderr)
     rollout = aic("rollout", "build", *options)
     aic("build")
     return rollout

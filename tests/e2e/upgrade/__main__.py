@@ -3,23 +3,46 @@
 import csv
 import functools
 import shutil
-import time
 from pathlib import Path
 from typing import NamedTuple
 
+import driver
+import gateway_api
 import lab
+import procedure
+import prometheus
+import roles
 import simulation
 
-from kit import api, bundle
+from kit import api
 from kit.control_plane import kubectl
 from kit.namespaces import wait
-from kit.runner import REPOSITORY, aic, main, replace_program, sh
-from kit.threads import background
-
-VERSIONS = ["0.7.0", "0.11.0"]
-PROJECTS = ["training", "chat"]
+from kit.runner import REPOSITORY, main, replace_program, sh
+from kit.threads import check_loops, repeat
 
 JOB_SETS = "/apis/jobset.x-k8s.io/v1alpha2/jobsets"
+
+
+class Project(NamedTuple):
+    """A released project, and what its cluster must have before the upgrade."""
+
+    version: str
+    name: str
+    queues: list[str]
+    has_volumes: bool = True
+    has_prometheus: bool = True
+
+
+PROJECTS = [
+    Project("0.7.0", "training", ["research"]),
+    Project("0.7.0", "chat", []),
+    Project("0.12.0", "server", []),
+    Project("0.12.0", "workers", [], has_volumes=False),
+    Project("0.12.0", "neighbors", ["research"], has_volumes=False, has_prometheus=False),
+]
+
+# 0.11 is the last release whose TopoLVM class deletes volumes.
+ATLAS = Project("0.11.0", "atlas", ["production", "research"])
 
 
 class Binding(NamedTuple):
@@ -30,23 +53,53 @@ class Binding(NamedTuple):
 
 def run_operators() -> None:
     """The operators report success, and each JobSet waits in its queue."""
-    while True:
-        simulation.report_states()
-        for job in simulation.listed(JOB_SETS):
-            api.merge(job, {"spec": {"suspend": True}})
-        time.sleep(1)
+    driver.follow_policy()
+    simulation.report_states()
+    for job in simulation.listed(JOB_SETS):
+        api.merge(job, {"spec": {"suspend": True}})
+    prometheus.create_claim()
 
 
-def install(version: str, project: str) -> None:
-    shutil.copytree(REPOSITORY / "tests/released" / version / project, ".", dirs_exist_ok=True)
-    sh("tar", "-xf", REPOSITORY / f"tests/data/bundles-{version}.tar.xz", "--strip-components=1", f"{project}/build")
+def needs() -> list[dict[str, str]]:
+    """The bundles of 0.7 have no such table."""
+    table = Path("build/install/needs.tsv")
+    lines = table.read_text().splitlines() if table.exists() else []
+    return list(csv.DictReader(lines, delimiter="\t", quoting=csv.QUOTE_NONE))
+
+
+def create_site_namespaces() -> None:
+    """An existing cluster has the namespace of its own Prometheus."""
+    for need in needs():
+        if need["kind"] == "Namespace" and need["due"] == "before":
+            api.apply(api.new("v1", "Namespace", need["name"]))
+
+
+def add_cilium_agent() -> None:
+    """A rollout restarts this DaemonSet of Cilium's chart."""
+    labels = {"k8s-app": "cilium"}
+    pod = {"containers": [{"name": "main", "image": "unused"}], "tolerations": [{"operator": "Exists"}]}
+    spec = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}
+
+    for release in lab.bundle_releases():
+        if release["name"] == "cilium":
+            lab.write_chart("cilium", release["version"], [api.new("apps/v1", "DaemonSet", "cilium", spec=spec)])
+
+
+def install(project: Project) -> None:
+    shutil.copytree(REPOSITORY / "tests/released" / project.version / project.name, ".", dirs_exist_ok=True)
+    archive = REPOSITORY / f"tests/data/bundles-{project.version}.tar.xz"
+    sh("tar", "-xf", archive, "--strip-components=1", f"{project.name}/build")
 
     for program in ("ansible", "ansible-playbook"):
         replace_program(program, shutil.which("true"))
     simulation.STATES[simulation.NIC_POLICY.rpartition("/")[0]] = "ready"
 
-    lab.start()
-    background(run_operators)
+    prometheus.start_cluster()
+    add_cilium_agent()
+    gateway_api.create_repository()
+    create_site_namespaces()
+    driver.prepare_nodes()
+    repeat(run_operators)
     lab.run("build/install/install.sh", "--yes")
 
 
@@ -69,14 +122,14 @@ def reclaim_policies() -> dict[str, str]:
     return {"{namespace}/{name}".format(**spec["claimRef"]): spec["persistentVolumeReclaimPolicy"] for spec in specs}
 
 
-def test(version: str, project: str) -> None:
-    install(version, project)
-    upgrade()
+def test(project: Project) -> None:
+    install(project)
+    upgrade(project)
 
 
 def test_topolvm() -> None:
     """A user has a PVC and a pod with scratch space in the class `scratch`."""
-    install("0.11.0", "atlas")
+    install(ATLAS)
 
     spec = {
         "accessModes": ["ReadWriteOnce"],
@@ -92,31 +145,37 @@ def test_topolvm() -> None:
         return [reclaim_policies().get(name) for name in ("default/dataset", "default/job-scratch")]
 
     assert wait(lambda: policies() == ["Delete", "Delete"]), policies()
-    upgrade()
+    upgrade(ATLAS)
     assert policies() == ["Retain", "Delete"], policies()
 
 
 def create_secrets() -> None:
     """Runs the commands that the bundle gives its user for the Secrets of workloads."""
     Path("FILE").write_text("unused")
-    with open("build/install/needs.tsv") as table:
-        for need in csv.DictReader(table, delimiter="\t", quoting=csv.QUOTE_NONE):
-            if need["command"].startswith("kubectl create secret generic") and "deployment" in need["users"]:
-                sh("sh", "-c", need["command"])
+    for need in needs():
+        if need["command"].startswith("kubectl create secret generic") and "deployment" in need["users"]:
+            sh("sh", "-c", need["command"])
 
 
-def upgrade() -> None:
+def upgrade(project: Project) -> None:
     before, old_policies = bindings(), reclaim_policies()
-    assert before, "the project has no PVC"
+    assert bool(before) == project.has_volumes, before
+    access = roles.record(project.queues)
+    server = prometheus.record() if project.has_prometheus else None
+    if server and server.storage["storage"]:
+        assert f"persistentvolumeclaim/{prometheus.NAMESPACE}/{prometheus.CLAIM}" in before, before
 
-    aic("check")
-    Path("rollout.sh").write_text(bundle.upgrade("--script"))
-    definitions = kubectl("get crd -o name")
-    lab.offer()
-    assert kubectl("get crd -o name") == definitions, "the lab created a CRD that no chart of the bundle installs"
-
+    temporary = procedure.build()
     create_secrets()
-    lab.says(lab.run("sh", "-c", "yes | sh rollout.sh"), "The rollout is complete.")
+    procedure.roll_out()
+    if temporary:
+        procedure.remove_lines(temporary)
+        procedure.roll_out()
+
+    check_loops()
+    roles.assert_kept(access)
+    if server:
+        prometheus.assert_kept(server)
 
     after = bindings()
     for claim, policy in sorted(reclaim_policies().items()):
@@ -135,6 +194,6 @@ def upgrade() -> None:
 
 
 main(
-    {f"{version}-{name}": functools.partial(test, version, name) for version in VERSIONS for name in PROJECTS}
+    {f"{project.version}-{project.name}": functools.partial(test, project) for project in PROJECTS}
     | {"0.11.0-atlas": test_topolvm}
 )
