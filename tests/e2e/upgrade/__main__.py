@@ -94,7 +94,8 @@ def install(project: Project) -> None:
         replace_program(program, shutil.which("true"))
     simulation.STATES[simulation.NIC_POLICY.rpartition("/")[0]] = "ready"
 
-    prometheus.start_cluster()
+    lab.start()
+    prometheus.extend_chart()
     add_cilium_agent()
     gateway_api.create_repository()
     create_site_namespaces()

@@ -1,19 +1,16 @@
 """The Helm release of kube-prometheus-stack, its Prometheus object, and the volume of that object."""
 
 import json
-import os
 from typing import NamedTuple
 
 import lab
 import simulation
-import upstream
 from simulation import Object
 
 from kit import api, charts
 from kit.runner import sh
 
 CHART = "kube-prometheus-stack"
-OLD_CHART = f"{CHART}-88.5.3"
 NAMESPACE = "monitoring"
 SERVERS = f"/apis/monitoring.coreos.com/v1/namespaces/{NAMESPACE}/prometheuses"
 CLAIM = "prometheus-data"
@@ -57,13 +54,7 @@ class Server(NamedTuple):
     storage: Object
 
 
-def start_cluster() -> None:
-    """Starts the lab with the upstream chart if it is supplied, and otherwise with the substitute."""
-    if os.environ.get("AIC_UPGRADE"):
-        upstream.start(CHART, OLD_CHART)
-        return
-
-    lab.start()
+def extend_chart() -> None:
     for part, text in (("templates", TEMPLATE), ("crds", DEFINITION)):
         directory = charts.DIRECTORY / CHART / part
         directory.mkdir(parents=True, exist_ok=True)
