@@ -154,8 +154,8 @@ def create_secrets() -> None:
     """Runs the commands that the bundle gives its user for the Secrets of workloads."""
     Path("FILE").write_text("unused")
     for need in needs():
-        if need["command"].startswith("kubectl create secret generic") and "deployment" in need["users"]:
-            sh("sh", "-c", need["command"])
+        if need["command"].startswith("kubectl create secret generic"):
+            sh("env", "KEY=unused", "sh", "-c", need["command"])
 
 
 def upgrade(project: Project) -> None:
