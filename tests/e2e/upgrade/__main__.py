@@ -163,7 +163,7 @@ def upgrade(project: Project) -> None:
     assert bool(before) == project.has_volumes, before
     access = roles.record(project.queues)
     server = prometheus.record() if project.has_prometheus else None
-    if server and server.storage["storage"]:
+    if server and project.has_volumes:
         assert f"persistentvolumeclaim/{prometheus.NAMESPACE}/{prometheus.CLAIM}" in before, before
 
     temporary = procedure.build()
