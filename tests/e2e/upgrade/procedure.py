@@ -43,9 +43,12 @@ def make_edits(output: str) -> list[str]:
 def attempt_build() -> str | None:
     """Saves the rollout, and builds. Returns the output of a build that refuses the upgrade."""
     aic("check")
-    Path("rollout.sh").write_text(aic("rollout", "build", "--script"))
+    # A design that has lost its installer has no script until the build's edit is made.
+    script = aic("rollout", "build", "--script", codes=(0, 1, 2))
+    Path("rollout.sh").write_text(script)
 
     code, output = lab.attempt(os.environ["AIC"], "build")
+    assert code or script, "the build succeeded, but the rollout has no script"
     return output if code else None
 
 
