@@ -80,8 +80,10 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         }
 
         if arguments.script && comparison.leads_to_layer() {
+            // A cluster that loses its installer needs another edit than a new layer.
             return Err("--script calls the bundle's scripts, and a bundle that installs nothing \
-                has none; omit --script to list the steps, or set `existing = [kubernetes]`"
+                has none; omit --script to list the steps, and any edit that keeps an earlier \
+                installer. A layer gets scripts with `existing = [kubernetes]`"
                 .into());
         }
         if arguments.script {
