@@ -85,6 +85,12 @@ def add_cilium_agent() -> None:
             lab.write_chart("cilium", release["version"], [api.new("apps/v1", "DaemonSet", "cilium", spec=spec)])
 
 
+def report_boots() -> None:
+    """A kubelet reports its boot ID. operate.sh marks a drained node with it."""
+    for node in api.items("v1", "Node"):
+        api.merge(node, {"status": {"nodeInfo": {"bootID": "first"}}}, "/status")
+
+
 def install(project: Project) -> None:
     shutil.copytree(REPOSITORY / "tests/released" / project.version / project.name, ".", dirs_exist_ok=True)
     archive = REPOSITORY / f"tests/data/bundles-{project.version}.tar.xz"
@@ -99,6 +105,7 @@ def install(project: Project) -> None:
     add_cilium_agent()
     gateway_api.create_repository()
     create_site_namespaces()
+    report_boots()
     driver.prepare_nodes()
     repeat(run_operators)
     lab.run("build/install/install.sh", "--yes")
@@ -174,6 +181,9 @@ def upgrade(project: Project) -> None:
         procedure.roll_out()
 
     check_loops()
+    cordoned = [node["metadata"]["name"] for node in api.items("v1", "Node") if node["spec"].get("unschedulable")]
+    assert not cordoned, f"the rollout has left these nodes cordoned: {cordoned}"
+
     roles.assert_kept(access)
     if server:
         prometheus.assert_kept(server)
