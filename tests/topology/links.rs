@@ -194,6 +194,15 @@ fn a_vera_rubin_pool_gets_a_driver_that_knows_its_gpus() {
     assert!(is_outdated(", gpu { driver = \"595\" }"));
 }
 
+#[test]
+fn capability_11_does_not_need_the_driver_of_rubin() {
+    let text = "use std\ncluster c { kubernetes = \"1.36\" }\n\
+        gpu own : l40s { compute_capability = \"11.0\" }\nsystem s : l40s_2u { gpu[4] : own }\n\
+        host h : s\npool p { hosts = h }\n";
+    let bundle = build_bundle(&checked(&[("cluster.aic".into(), text.to_owned())].into()));
+    assert!(bundle["install/gpu-operator/values.yaml"].contains("version: \"580."));
+}
+
 const NICS: &[&str] = &[
     "ethernet_1g_dual",
     "ethernet_10g",

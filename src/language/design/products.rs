@@ -218,9 +218,16 @@ impl Gpu {
 
 /// The minimum driver branch per compute capability, newest GPUs first. Source: the driver table
 /// in the CUDA release notes. For Rubin, 610 is the first branch of NVIDIA/open-gpu-kernel-modules
-/// that registers the chip GR100.
-const MIN_BRANCHES: [((u32, u32), u32); 6] =
-    [((12, 0), 570), ((10, 7), 610), ((10, 3), 580), ((10, 0), 570), ((9, 0), 525), ((8, 9), 525)];
+/// that registers the chip GR100. Capability 11.0 is older than Rubin, despite its number.
+const MIN_BRANCHES: [((u32, u32), u32); 7] = [
+    ((12, 0), 570),
+    ((11, 0), 580),
+    ((10, 7), 610),
+    ((10, 3), 580),
+    ((10, 0), 570),
+    ((9, 0), 525),
+    ((8, 9), 525),
+];
 
 shape! {
     #[derive(Eq)]
