@@ -131,6 +131,8 @@ struct Forests {
     order: Vec<EdgeIndex>,
     /// The links of the first forest, sorted.
     first: Vec<u32>,
+    /// Whether each vertex has at most one edge of the first forest. No path in it passes these.
+    is_tip: Vec<bool>,
 }
 
 impl Mesh {
@@ -315,9 +317,11 @@ impl Mesh {
         let loses_exit = self.exits.iter().any(|exit| exit.rate(lost) == 0);
 
         let may_split = match dead[..] {
-            [] => links.any(|link| self.forests().first.binary_search(link).is_ok()),
             [vertex] => links.next().is_some() || self.joins_others() || self.is_cut(vertex),
-            _ => true,
+            _ => {
+                dead.iter().any(|vertex| !self.forests().is_tip[*vertex])
+                    || links.any(|link| self.forests().first.binary_search(link).is_ok())
+            }
         };
         if !may_split && !loses_exit {
             return None;
@@ -411,19 +415,37 @@ impl Mesh {
 
     fn forests(&self) -> &Forests {
         self.forests.get_or_init(|| {
-            let (mut order, mut first) = (Vec::new(), None);
             let mut rest = Vec::from_iter(self.graph.edge_indices());
-            for _ in 0..4 {
-                let mut sets = UnionFind::new(self.graph.node_count());
-                order.extend(rest.extract_if(.., |edge| {
-                    let edge = &self.graph.raw_edges()[edge.index()];
-                    sets.union(edge.source().index(), edge.target().index())
-                }));
-                first.get_or_insert_with(|| order.iter().map(|edge| self.graph[*edge]).collect());
+            let mut order = self.take_forest(&mut rest);
+            let first = order.iter().map(|edge| self.graph[*edge]).collect();
+            let is_tip = self.tips(&order);
+
+            for _ in 0..3 {
+                order.extend(self.take_forest(&mut rest));
             }
             order.extend(rest);
-            Forests { order, first: first.unwrap_or_default() }
+            Forests { order, first, is_tip }
         })
+    }
+
+    /// Removes a spanning forest from the edges.
+    fn take_forest(&self, edges: &mut Vec<EdgeIndex>) -> Vec<EdgeIndex> {
+        let mut sets = UnionFind::new(self.graph.node_count());
+        let joins_pieces = |edge: &mut EdgeIndex| {
+            let edge = &self.graph.raw_edges()[edge.index()];
+            sets.union(edge.source().index(), edge.target().index())
+        };
+        edges.extract_if(.., joins_pieces).collect()
+    }
+
+    fn tips(&self, forest: &[EdgeIndex]) -> Vec<bool> {
+        let mut degrees = vec![0_u32; self.graph.node_count()];
+        for edge in forest {
+            let edge = &self.graph.raw_edges()[edge.index()];
+            degrees[edge.source().index()] += 1;
+            degrees[edge.target().index()] += 1;
+        }
+        degrees.into_iter().map(|degree| degree <= 1).collect()
     }
 }
 
