@@ -51,6 +51,17 @@ enum Fit {
     Nowhere,
 }
 
+/// How well a rack suits a switch. Less is better.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+struct Rank {
+    fit: Fit,
+    /// The switches in the rack for which this one stands in.
+    rivals: u32,
+    cost: f64,
+    /// The index among the racks of the tier.
+    index: usize,
+}
+
 /// The places of the first attempt in which all switches fit, or else of the best one.
 pub(super) fn choose(
     design: &Design,
@@ -309,6 +320,8 @@ struct Attempt<'a> {
     racks_of_groups: FxHashMap<usize, Vec<RackId>>,
     /// For each tier, the racks that have one of its switches.
     started: Vec<FxHashSet<RackId>>,
+    /// For each tier, the [`Rank::index`] of its latest switch.
+    latest: Vec<usize>,
 }
 
 impl<'a> Attempt<'a> {
@@ -327,13 +340,15 @@ impl<'a> Attempt<'a> {
             racks: placed,
             racks_of_groups,
             started: hall.tiers.iter().map(|(row, _)| row.started.clone()).collect(),
+            latest: vec![0; hall.tiers.len()],
         }
     }
 
     fn place_all(mut self, requests: &[Request]) -> Outcome {
         let (mut faults, mut failed, mut sites) = ([0; 5], FxHashSet::default(), Vec::new());
         for request in requests {
-            let (fit, slot) = self.best_slot(request);
+            let (Rank { fit, index, .. }, slot) = self.best_slot(request);
+            self.latest[request.tier] = index;
             if fit != Fit::Fits {
                 faults[Fit::Nowhere as usize - fit as usize] += 1;
                 failed.insert(request.switch);
@@ -371,7 +386,7 @@ impl<'a> Attempt<'a> {
         centre.point()
     }
 
-    fn best_slot(&self, request: &Request) -> (Fit, Option<Slot>) {
+    fn best_slot(&self, request: &Request) -> (Rank, Option<Slot>) {
         let (row, _) = &self.hall.tiers[request.tier];
         let height = height(&self.hall.topology.switches[request.switch].model);
         let target = self.target(request.switch);
@@ -381,10 +396,23 @@ impl<'a> Attempt<'a> {
             rivals[*rack] += 1;
         }
 
-        let (mut best, mut best_slot) = ((Fit::Nowhere, 0, 0.0), None);
-        for &rack in row.racks {
+        let mut best = Rank { fit: Fit::Nowhere, rivals: 0, cost: 0.0, index: 0 };
+        let mut best_slot = None;
+
+        // The next switch mostly goes near the latest one. A good first rack rules out the others
+        // by their distance alone.
+        let start = self.latest[request.tier];
+        for index in (start..row.racks.len()).chain(0..start) {
+            let rack = row.racks[index];
+            let [x, y] = self.hall.points[rack];
+            let distance = target.map_or(0.0, |[a, b]| (a - x).abs() + (b - y).abs());
+            let is_flawless = best.fit == Fit::Fits && best.rivals == 0;
+            if self.strategy == Strategy::Nearest && is_flawless && distance > best.cost {
+                continue;
+            }
+
             let left = self.left[rack].without(request.need);
-            let ([x, y], fit) = (self.hall.points[rack], left.fit());
+            let fit = left.fit();
             let cost = match self.strategy {
                 _ if fit == Fit::Overloaded => -left.watts,
                 Strategy::Fullest => left.estimated_watts,
@@ -394,11 +422,12 @@ impl<'a> Attempt<'a> {
                     let noise = xxh3_64_with_seed(&key.to_le_bytes(), seed) % 1000;
                     (left.estimated_watts.min(1e6) + request.need.watts) * noise as f64
                 }
-                Strategy::Nearest => target.map_or(0.0, |[a, b]| (a - x).abs() + (b - y).abs()),
+                Strategy::Nearest => distance,
             };
             // Every other varied attempt seeks any packing, even with redundant switches together.
             let is_packing = matches!(self.strategy, Strategy::Varied(seed) if seed % 2 == 1);
-            let mut rank = (fit, if is_packing { 0 } else { rivals[rack] }, cost);
+            let rivals = if is_packing { 0 } else { rivals[rack] };
+            let mut rank = Rank { fit, rivals, cost, index };
             if rank >= best {
                 continue;
             }
@@ -406,13 +435,13 @@ impl<'a> Attempt<'a> {
             let Some(position) = row.highest_position(&self.free[rack], height) else { continue };
             let is_first = !self.started[request.tier].contains(&rack);
             if is_first && row.top.is_some_and(|top| position != top - 1) {
-                rank.0 = Fit::Misplaced;
+                rank.fit = Fit::Misplaced;
             }
             if rank < best {
                 (best, best_slot) = (rank, Some(Slot { rack, position }));
             }
         }
-        (best.0, best_slot)
+        (best, best_slot)
     }
 
     fn take(&mut self, request: &Request, Slot { rack, position }: Slot) {
