@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::super::links::host_rate;
 use super::super::ports::Mbps;
@@ -250,28 +250,25 @@ fn pdus(design: &Design) -> impl Iterator<Item = End> {
 struct Rates<'a> {
     fabric: &'a Fabric,
     leaf: &'a SwitchModel,
-    /// The last result. Consecutive ports are usually the same port of identical systems.
-    cached: Option<(&'a NicPort, Mbps)>,
+    /// Hosts of the same system share their ports.
+    known: FxHashMap<*const NicPort, Mbps>,
 }
 
 impl<'a> Rates<'a> {
     fn new(fabric: &'a Fabric) -> Result<Self, Fault> {
         let leaf = fabric.leaf.as_ref().ok_or(Fault::NoModel(Tier::Leaf))?;
-        Ok(Self { fabric, leaf, cached: None })
+        Ok(Self { fabric, leaf, known: FxHashMap::default() })
     }
 
     fn get(&mut self, port: PortRef, nic_port: &'a NicPort) -> Result<Mbps, Fault> {
-        match self.cached {
-            Some((same, rate)) if std::ptr::eq(same, nic_port) => Ok(rate),
-            _ => self.compute(port, nic_port),
+        let address = std::ptr::from_ref(nic_port);
+        if let Some(rate) = self.known.get(&address) {
+            return Ok(*rate);
         }
-    }
 
-    /// Computes and caches the rate after a cache miss.
-    fn compute(&mut self, port: PortRef, nic_port: &'a NicPort) -> Result<Mbps, Fault> {
         self.check_type(port, nic_port)?;
         let rate = host_rate(self.fabric, nic_port);
-        self.cached = Some((nic_port, rate));
+        self.known.insert(address, rate);
         Ok(rate)
     }
 
