@@ -260,7 +260,10 @@ impl<'a> Supply<'a> {
     fn advertises(&self, resource: &str, pools: &[&Pool]) -> bool {
         let design = &self.c.design;
         let is_gpu = |pool: &&Pool| {
-            let mut hosts = pool.hosts.iter();
+            // Hosts of the same system advertise the same resources.
+            let mut systems = BTreeSet::new();
+            let mut hosts =
+                pool.hosts.iter().filter(|host| systems.insert(design.hosts[**host].system.id));
             hosts.any(|host| resources::gpus(design, pool, *host).contains_key(resource))
         };
         if pools.iter().any(is_gpu) { self.has_gpus } else { self.has_ports }
