@@ -9,7 +9,7 @@ pub(crate) mod stores;
 pub(crate) mod workloads;
 
 use super::Compilation;
-use crate::plan::topology::racks::{Load, total_load};
+use crate::plan::topology::racks::Load;
 
 /// The physical equipment. A virtual machine is a host, but has the GPUs of its machine.
 pub(crate) struct Totals {
@@ -32,7 +32,7 @@ impl Totals {
             gpus: gpus.iter().sum(),
             racks: design.racks.len(),
             switches: c.topology.switches.len() + design.separate_rack_switches().count(),
-            load: total_load(design, &c.topology),
+            load: c.topology.total_load(design).clone(),
         }
     }
 }

@@ -93,6 +93,7 @@ pub struct Topology {
     analyses: Table<Fabric, OnceLock<analysis::Analysis>>,
     materials: OnceLock<Vec<materials::Material>>,
     loads: OnceLock<Table<Rack, racks::Load>>,
+    total_load: OnceLock<racks::Load>,
     fresh: OnceLock<Box<Topology>>,
     /// The plan as lock entries, computed on first use.
     pub(crate) as_lock: OnceLock<crate::language::design::Lock>,
@@ -412,6 +413,11 @@ impl Topology {
     /// Returns the power, weight and airflow of each rack's equipment.
     pub fn loads(&self, design: &Design) -> &Table<Rack, racks::Load> {
         self.loads.get_or_init(|| racks::loads(design, self))
+    }
+
+    /// The load of all physical hosts and switches, including those without a rack.
+    pub(crate) fn total_load(&self, design: &Design) -> &racks::Load {
+        self.total_load.get_or_init(|| racks::total_load(design, self))
     }
 
     /// Returns the bill of materials.

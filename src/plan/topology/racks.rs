@@ -655,8 +655,7 @@ pub(super) fn loads(design: &Design, topology: &Topology) -> Table<Rack, Load> {
     loads
 }
 
-/// The load of all physical hosts and switches, including those without a rack.
-pub(crate) fn total_load(design: &Design, topology: &Topology) -> Load {
+pub(super) fn total_load(design: &Design, topology: &Topology) -> Load {
     let mut load = Load::default();
     design.hosts.iter().filter(|host| host.machine.is_none()).for_each(|host| load.add_host(host));
     topology.switches.iter().for_each(|switch| load.add_switch(&switch.model));

@@ -21,7 +21,7 @@ pub(super) struct Totals {
 
 impl Totals {
     pub fn of(c: &Compilation) -> Self {
-        let load = crate::plan::topology::racks::total_load(&c.design, &c.topology);
+        let load = c.topology.total_load(&c.design);
         let power = load.power;
         let estimated_power_w = to_f64(load.estimated_power().unwrap_or(power.value));
 
