@@ -26,7 +26,11 @@ pub(crate) enum Reach {
 impl Reach {
     #[must_use]
     pub fn with(self, design: &Design, end: End) -> Self {
-        let Some((row, column)) = position(design, end) else { return self };
+        self.with_rack(position(design, end))
+    }
+
+    fn with_rack(self, position: Option<Position>) -> Self {
+        let Some(Position { row, column }) = position else { return self };
         match self {
             Self::Nowhere => Self::Near { row, columns: [column; 2] },
             Self::Near { row: same, columns: [low, high] }
@@ -39,10 +43,16 @@ impl Reach {
     }
 }
 
-fn position(design: &Design, end: End) -> Option<(i16, i16)> {
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Position {
+    row: i16,
+    column: i16,
+}
+
+fn position(design: &Design, end: End) -> Option<Position> {
     let End::Host(port) = end else { return None };
     let rack = &design.racks[design.hosts[port.host].rack?];
-    Some((rack.row.try_into().ok()?, rack.column.try_into().ok()?))
+    Some(Position { row: rack.row.try_into().ok()?, column: rack.column.try_into().ok()? })
 }
 
 /// Gives other ports to those of a leaf's `links` whose indices are in `new`, as far as the leaf
@@ -132,10 +142,12 @@ fn rearrange(
 
     // The free branch of an installed splitter is known to reach only the racks of the others.
     let installed = reach_without(movable);
-    let is_too_far = |slot: Slot, end: End| {
-        installed.get(&splitter(slot)).is_some_and(|reach| reach.with(design, end) != *reach)
+    let is_too_far = |slot: Slot, rack: Option<Position>| {
+        installed.get(&splitter(slot)).is_some_and(|reach| reach.with_rack(rack) != *reach)
     };
-    let stretches = |link: &LinkPlan| slot_of(link).is_some_and(|slot| is_too_far(slot, link.a));
+    let stretches = |link: &LinkPlan| {
+        slot_of(link).is_some_and(|slot| is_too_far(slot, position(design, link.a)))
+    };
     if !reach_without(&[]).values().any(|reach| *reach == Reach::Scattered)
         && !movable.iter().any(|link| stretches(&links[*link]))
     {
@@ -148,27 +160,33 @@ fn rearrange(
         leaf.ports.vacate(slot);
         free.push(slot);
     }
+    free.sort_unstable();
 
     for link in movable {
         let (link, may_open) = (&mut links[*link], cages_in_use(leaf, fit) < most_cages);
+        let rack = position(design, link.a);
         let cost = |slot: Slot| {
             let reach = reaches.get(&splitter(slot)).copied().unwrap_or_default();
             let opens_cage = leaf.ports.cages[usize::from(slot.cage)].mode.is_none();
             (
                 opens_cage && !may_open,
-                is_too_far(slot, link.a),
-                reach.with(design, link.a) == Reach::Scattered,
+                is_too_far(slot, rack),
+                reach.with_rack(rack) == Reach::Scattered,
                 opens_cage,
                 reach == Reach::Nowhere,
                 slot,
             )
         };
-        let Some(best) = (0..free.len()).min_by_key(|index| cost(free[*index])) else { return };
-        let slot = free.swap_remove(best);
+
+        // The free branches of one splitter differ only in their order.
+        let splitters = free.chunk_by(|a, b| splitter(*a) == splitter(*b));
+        let first_branches = splitters.map(|branches| branches[0]);
+        let Some(slot) = first_branches.min_by_key(|slot| cost(*slot)) else { return };
+        free.retain(|other| *other != slot);
 
         leaf.ports.take(slot, fit);
         let reach = reaches.entry(splitter(slot)).or_default();
-        *reach = reach.with(design, link.a);
+        *reach = reach.with_rack(rack);
         if let End::Switch(_, port) = &mut link.b {
             *port = slot;
         }
