@@ -410,8 +410,8 @@ fn ceph_figures(
     cabling: Cabling,
 ) -> Figures {
     let (network, ports) = server_ports(design, storage, cabling);
-    let parts = usable_parts(design, storage, disks.raw.unwrap_or_default());
-    let first = storage.parts().first();
+    let shares = Vec::from_iter(storage.parts().iter().map(|it| usable_share(design, storage, it)));
+    let parts = usable_parts(storage, disks.raw.unwrap_or_default(), &shares);
     let [reads, writes] = efficiencies(storage);
 
     let part = storage.part(part);
@@ -423,7 +423,7 @@ fn ceph_figures(
 
     Figures {
         usable: parts.first().copied(),
-        share: first.map_or(disks.share, |part| usable_share(design, storage, part)),
+        share: shares.first().copied().unwrap_or(disks.share),
         read: read.map(|rate| bottleneck(rate, gateways)),
         write: write.map(|rate| bottleneck(rate, gateways)),
         ports: network,
@@ -447,9 +447,8 @@ fn write_rate(part: &StoragePart, disks: Rational, ports: Option<Rational>) -> R
 }
 
 /// Returns the usable bytes for each part, assuming that it uses all disks.
-fn usable_parts(design: &Design, storage: &Storage, raw: Rational) -> Vec<Rational> {
-    let usable = |part| raw * usable_share(design, storage, part) / factor(part);
-    storage.parts().iter().map(usable).collect()
+fn usable_parts(storage: &Storage, raw: Rational, shares: &[Rational]) -> Vec<Rational> {
+    storage.parts().iter().zip(shares).map(|(part, share)| raw * share / factor(part)).collect()
 }
 
 /// Caps disk throughput at the port bandwidth, if known.
