@@ -161,21 +161,12 @@ fn speed(root: &Path, hosts: usize) {
             }
         }
     }
-    let median = |times: &mut Vec<f64>| {
-        times.sort_by(f64::total_cmp);
-        times[times.len() / 2]
-    };
-    let medians =
-        Vec::from_iter(times.iter_mut().map(|all| {
-            Vec::from_iter(all.iter_mut().filter(|times| !times.is_empty()).map(median))
-        }));
+    let medians = Vec::from_iter(times.iter_mut().map(|all| {
+        Vec::from_iter(all.iter_mut().filter(|times| !times.is_empty()).map(|it| median(it)))
+    }));
     for (index, (label, ..)) in commands.iter().enumerate() {
-        let current = medians[0][index];
-        let ratio = medians
-            .get(1)
-            .and_then(|all| all.get(index))
-            .map(|old| format!("{:5.2} × baseline", current / old));
-        println!("{current:9.1} ms {}  {label}", ratio.unwrap_or_default());
+        let of_baseline = medians.get(1).and_then(|all| all.get(index)).copied();
+        Timing { milliseconds: medians[0][index], of_baseline }.print(label);
     }
     for (a, b) in RATIOS.into_iter().filter(|(a, _)| *a < commands.len()) {
         let ratio = medians[0][a] / medians[0][b];
@@ -183,36 +174,70 @@ fn speed(root: &Path, hosts: usize) {
     }
 }
 
-fn median_of_runs(dir: &Path, line: &str) -> f64 {
-    let mut times = [(); 3].map(|()| run(dir, line));
-    *times.select_nth_unstable_by(1, f64::total_cmp).1
+fn median(times: &mut [f64]) -> f64 {
+    times.sort_by(f64::total_cmp);
+    times[times.len() / 2]
+}
+
+/// The median of three runs of a command of aic, and how it compares with the baseline.
+struct Timing {
+    milliseconds: f64,
+    of_baseline: Option<f64>,
+}
+
+impl Timing {
+    fn alone(dir: &Path, line: &str) -> Self {
+        let milliseconds = median(&mut [(); 3].map(|()| run(dir, line)));
+        Self { milliseconds, of_baseline: None }
+    }
+
+    fn beside_baseline(dir: &Path, line: &str) -> Self {
+        if std::env::var_os("BASELINE").is_none() {
+            return Self::alone(dir, line);
+        }
+
+        let old_line = line.replacen("aic", "baseline", 1);
+        let (mut new, mut old) = (Vec::new(), Vec::new());
+        for _ in 0..3 {
+            new.push(run(dir, line));
+            old.push(run(dir, &old_line));
+        }
+        Self { milliseconds: median(&mut new), of_baseline: Some(median(&mut old)) }
+    }
+
+    fn print(&self, label: &str) {
+        let ratio =
+            self.of_baseline.map(|old| format!("{:5.2} × baseline", self.milliseconds / old));
+        println!("{:9.1} ms {}  {label}", self.milliseconds, ratio.unwrap_or_default());
+    }
 }
 
 /// The searches of the buyers' briefs, and three that have no answer.
 fn searches() {
     let root = tempfile::tempdir().expect("failed to create a temporary directory");
-    let measure = |name: &str, design: &str, command: &str, has_answer: bool| {
+    let measure_failure = |name: &str, design: &str, command: &str| {
         write(&root.path().join("cluster.aic"), design);
         let started = Instant::now();
         let status = start(root.path(), command).wait().expect("failed to wait for the command");
 
-        assert_eq!(status.code(), Some(i32::from(!has_answer)), "{name}");
+        assert_eq!(status.code(), Some(1), "{name}");
         println!("{:9.1} ms  search: {name}", started.elapsed().as_secs_f64() * 1e3);
     };
 
     for name in ["xe9680", "b300", "l40s", "deepseek", "mixed", "amd", "nfs"] {
         let brief = briefs::Brief::read(name);
-        measure(name, &brief.design, &brief.command, true);
+        write(&root.path().join("cluster.aic"), &brief.design);
+        Timing::beside_baseline(root.path(), &brief.command).print(&format!("search: {name}"));
     }
 
     let briefs::Brief { design, command, .. } = briefs::Brief::read("b300");
     let invalid = design.replace(": training {", ": training { labels = { \"a b\" = \"c\" }");
-    measure("an unrelated error", &invalid, &command, false);
-    measure("an impossible deadline", &design, &format!("{command} --set days=1"), false);
+    measure_failure("an unrelated error", &invalid, &command);
+    measure_failure("an impossible deadline", &design, &format!("{command} --set days=1"));
 
     let briefs::Brief { design, command, .. } = briefs::Brief::read("deepseek");
     let too_fast = format!("{design}\nassert chat.time_per_token <= 1ms\n");
-    measure("an impossible time per token", &too_fast, &command, false);
+    measure_failure("an impossible time per token", &too_fast, &command);
 }
 
 /// The search of the planning guide.
@@ -222,16 +247,18 @@ fn sizing() {
     write(&root.path().join("cluster.aic"), template);
     let search = "capacity --minimize gpu_racks infra_racks job_hosts spare_hosts cpu_hosts \
         control_hosts ceph_hosts";
-    for setting in ["tokens=3000000000000", "rack_power=5kW"] {
-        let time = median_of_runs(root.path(), &format!("aic {search} --set {setting}"));
-        println!("{time:9.1} ms  capacity --minimize --set {setting}");
-    }
+    let large = format!("aic {search} --set tokens=3000000000000");
+    Timing::beside_baseline(root.path(), &large).print("capacity --minimize, 3 trillion tokens");
+
+    // Version 0.12 takes many minutes to give up.
+    let impossible = format!("aic {search} --set rack_power=5kW");
+    Timing::alone(root.path(), &impossible).print("capacity --minimize, 5 kW racks");
 
     for hosts in [16, 160] {
         let racks = hosts / 3 + 1;
         let growth =
             format!("aic capacity --grow-to job_hosts={hosts} --grow-to gpu_racks={racks}");
-        println!("{:9.1} ms  {growth}", median_of_runs(root.path(), &growth));
+        Timing::beside_baseline(root.path(), &growth).print(&growth);
     }
 }
 
@@ -255,12 +282,10 @@ fn errors() {
                 );
             }
             write(&root.path().join(format!("{name}.aic")), &text);
-            median_of_runs(root.path(), &format!("aic check {name}.aic"))
+            Timing::beside_baseline(root.path(), &format!("aic check {name}.aic"))
         });
-        println!(
-            "{wrong:9.1} ms {:5.2} × corrected  check with 24 errors and {queues} queues",
-            wrong / right
-        );
+        let ratio = wrong.milliseconds / right.milliseconds;
+        wrong.print(&format!("check with 24 errors and {queues} queues, {ratio:.2} × corrected"));
     }
 }
 
