@@ -62,7 +62,8 @@ class Order:
         if panel:
             cages = library.switch_cages(self.switches[device])
             return End(device, panel, "switch", cages[int(panel) - (cages[0].vendor != "juniper")])
-        if device in self.switches:
+        # The management port of a DPU is not one of its network cages.
+        if device in self.switches or port.endswith("_bmc"):
             return End(device, port, "host", library.Cage(None, ("rj45",), 1))
         if port.startswith("OSFP"):
             return End(device, port[:5], "host", library.chassis_cage(self.design.system, port[:5].lower()))
