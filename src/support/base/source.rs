@@ -103,18 +103,22 @@ impl SourceMap {
         shown.get_or_init(|| self.without_credentials(text)).clone()
     }
 
-    fn without_credentials(&self, text: &str) -> Arc<str> {
-        let mut bytes = text.as_bytes().to_vec();
+    fn without_credentials(&self, text: &Arc<str>) -> Arc<str> {
+        let mut hidden = super::redact::secret_ranges(text);
         if !self.credentials.is_empty() {
             let Ok(finder) = aho_corasick::AhoCorasick::new(&self.credentials) else {
                 return "*".repeat(text.len()).into();
             };
-            for found in finder.find_overlapping_iter(text) {
-                bytes[found.range()].fill(b'*');
-            }
+            hidden.extend(finder.find_overlapping_iter(&**text).map(|found| found.range()));
         }
 
-        for range in super::redact::secret_ranges(text) {
+        // Two copies of the largest cabling list would not fit in 2 GiB of memory.
+        if hidden.is_empty() {
+            return text.clone();
+        }
+
+        let mut bytes = text.as_bytes().to_vec();
+        for range in hidden {
             bytes[range].fill(b'*');
         }
         String::from_utf8_lossy(&bytes).into()
