@@ -1,9 +1,9 @@
 //! Measures whole commands and prints the ratios that docs/contributing/internals.md lists.
 //!
-//! Usage: `cargo bench --bench commands -- [HOSTS…]`. Set `AIC` to measure another binary, and
-//! `BASELINE` to compare each command with one. If `jrsonnet` is installed, it generates the Nodes
-//! and jobs of a cluster of the same size for comparison. The benchmark needs Linux, because it
-//! runs `cp -r` and reads the peak memory from `/proc`.
+//! Usage: `cargo bench --bench commands -- [searches|errors|HOSTS]…`. Set `AIC` to measure another
+//! binary, and `BASELINE` to compare each command with one. If `jrsonnet` is installed, it
+//! generates the Nodes and jobs of a cluster of the same size for comparison. The benchmark needs
+//! Linux, because it runs `cp -r` and reads the peak memory from `/proc`.
 #![allow(clippy::disallowed_methods, reason = "the benchmark writes files and starts programs")]
 
 #[path = "../tests/common/briefs.rs"]
@@ -50,24 +50,45 @@ const IN_BASELINE: usize = 11;
 const RATIOS: [(usize, usize); 9] =
     [(1, 3), (2, 1), (4, 0), (5, 0), (6, 1), (7, 1), (8, 1), (12, 1), (12, 11)];
 
+#[derive(Clone, Copy)]
+enum Part {
+    Searches,
+    Errors,
+    Hosts(usize),
+}
+
 fn main() {
-    let mut sizes = Vec::new();
+    let mut parts = Vec::new();
     // Cargo adds `--bench` to the arguments.
     for word in std::env::args().skip(1).filter(|word| word != "--bench") {
-        let Ok(hosts) = word.parse::<usize>() else {
-            eprintln!("error: `{word}` is not a number of hosts, such as 12500");
-            std::process::exit(2);
-        };
-        sizes.push(hosts);
+        parts.push(match (word.as_str(), word.parse()) {
+            ("searches", _) => Part::Searches,
+            ("errors", _) => Part::Errors,
+            (_, Ok(hosts)) => Part::Hosts(hosts),
+            _ => {
+                eprintln!("error: `{word}` is not `searches`, `errors` or a number of hosts");
+                std::process::exit(2);
+            }
+        });
+    }
+    if parts.is_empty() {
+        parts.extend([Part::Searches, Part::Errors]);
+        parts.extend([32, 1000, 12_500, 125_000].map(Part::Hosts));
     }
 
-    searches();
-    sizing();
-    errors();
-    for hosts in if sizes.is_empty() { vec![32, 1000, 12_500, 125_000] } else { sizes } {
-        let root = tempfile::tempdir().expect("failed to create a temporary directory");
-        println!("\n{hosts} hosts");
-        if hosts > 16_000 { memory(root.path(), hosts) } else { speed(root.path(), hosts) }
+    for part in parts {
+        match part {
+            Part::Searches => {
+                searches();
+                sizing();
+            }
+            Part::Errors => errors(),
+            Part::Hosts(hosts) => {
+                let root = tempfile::tempdir().expect("failed to create a temporary directory");
+                println!("\n{hosts} hosts");
+                if hosts > 16_000 { memory(root.path(), hosts) } else { speed(root.path(), hosts) }
+            }
+        }
     }
 }
 
@@ -258,7 +279,7 @@ fn sizing() {
         let racks = hosts / 3 + 1;
         let growth =
             format!("aic capacity --grow-to job_hosts={hosts} --grow-to gpu_racks={racks}");
-        Timing::beside_baseline(root.path(), &growth).print(&growth);
+        Timing::alone(root.path(), &growth).print(&growth);
     }
 }
 
