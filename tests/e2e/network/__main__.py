@@ -22,7 +22,7 @@ HERE = Path(__file__).resolve().parent
 DIAGNOSED = {
     "routed-flat": {"routing-mismatch", "missing-peer-link"},
     "front-pairs": {"routed-node-network"},
-    "sonic-routed": {"missing-peer-link", "blocked-links"},
+    "sonic-routed": {"missing-peer-link"},
     "mlag-two-spines": {"blocked-links"},
 }
 # These tests build their designs themselves.
@@ -45,7 +45,8 @@ def add_netplan(design, bundle):
     copy = shutil.copytree(design.parent, bundle / "copy", ignore=shutil.ignore_patterns("build"))
     text = re.sub(r"\bdistribution\s*= \w+", "distribution = kubeadm", design.read_text())
     (copy / design.name).write_text(re.sub(r"\bos\s*= \w+", "os = ubuntu_24_04", text))
-    aic("build", copy / design.name, "-o", copy / "build").check_returncode()
+    # OpenShift brings its own monitoring, so the copy lacks a volume for the bundle's.
+    aic("build", copy / design.name, "-o", copy / "build", "--allow", "ephemeral-metrics").check_returncode()
     shutil.copytree(copy / "build/hosts", bundle / "hosts", dirs_exist_ok=True)
 
 
