@@ -55,7 +55,7 @@ enum Fit {
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
 struct Rank {
     fit: Fit,
-    /// The switches in the rack for which this one stands in.
+    /// The number of switches of its redundant group that are in the rack.
     rivals: u32,
     cost: f64,
     /// The index among the racks of the tier.
