@@ -78,8 +78,9 @@ fn stop(directory: &Path, arguments: &[&str], change: usize, means: &str) -> boo
 }
 
 /// Stops a command at each change to the file system, or at every n-th, and then repeats it.
-/// Returns how many of the stops have left a record.
+/// Plain `cargo test` makes a third of these stops. Returns how many of them have left a record.
 fn stop_everywhere(old: &StringMap, arguments: &[&str], every: usize) -> usize {
+    let every = if is_whole() { every } else { 3 * every };
     let reference = on_disk(old);
     let (status, _, usual_errors) = aic(reference.path(), arguments);
     assert_eq!(status, 0, "{usual_errors}");

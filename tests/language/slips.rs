@@ -128,7 +128,8 @@ fn nine_of_ten_slips_in_the_examples_lead_to_their_fix() {
 
         // A fixed stride is the seed: it takes about twelve slips from all parts of each example.
         let all = slips(&original);
-        for text in all.iter().step_by(all.len().div_ceil(12).max(1)) {
+        let chosen = all.iter().step_by(all.len().div_ceil(12).max(1));
+        for text in crate::common::some(chosen, 3) {
             files.insert("cluster.aic".into(), text.clone());
             let found = errors(&files);
 
@@ -143,7 +144,8 @@ fn nine_of_ten_slips_in_the_examples_lead_to_their_fix() {
     }
 
     println!("{} of {tried} missed:\n{}", missed.len(), missed.join("\n"));
-    assert!(tried > 200 && missed.len() * 10 <= tried);
+    let enough = if crate::common::is_whole() { 200 } else { 60 };
+    assert!(tried > enough && missed.len() * 10 <= tried);
 }
 
 #[track_caller]

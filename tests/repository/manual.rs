@@ -162,9 +162,16 @@ fn examples_compile_and_print_what_the_manual_shows() {
     let fence = Regex::new(r"(?ms)^ *```([^\n]*)\n(.*?)^ *```$").unwrap();
     let wanted = std::env::var("PAGE").unwrap_or_default();
 
+    let is_tested = |page: &String| match page.as_str() {
+        // `rules::pages` tests the examples of the rules.
+        "docs/reference/rules.md" => false,
+        // Its searches compile hundreds of designs.
+        "docs/planning.md" if wanted.is_empty() => crate::common::is_whole(),
+        _ => page.contains(&wanted),
+    };
+
     let mut faults = Vec::new();
-    // `rules::pages` tests the examples of the rules.
-    for page in pages().filter(|page| page != "docs/reference/rules.md" && page.contains(&wanted)) {
+    for page in pages().filter(is_tested) {
         let (text, root) = (std::fs::read_to_string(&page).unwrap(), tempfile::tempdir().unwrap());
         let mut reader = Reader { directory: root.path().into(), shown: StringMap::new() };
 

@@ -96,7 +96,7 @@ fn every_project_upgrades_and_keeps_its_assignments() {
 #[test]
 fn a_newer_patch_release_of_kubernetes_is_an_upgrade_step() {
     let commands = [("training", "upgrade.yml"), ("chat", "upgrade.yml"), ("talos", "upgrade-k8s")];
-    for (name, command) in commands {
+    for (name, command) in some(commands, 3) {
         let project = Project::released("0.12.0", name);
         // NVIDIA allows no upgrade that skips a release.
         if project.read("cluster.aic").contains("rdma") {
