@@ -35,7 +35,7 @@ CASES = [
         "Deployment",
         [
             {"op": "add", "path": "/spec/template/spec/containers/0/env/-", "value": {"name": "Z"}},
-            {"op": "remove", "path": "/spec/strategy"},
+            {"op": "remove", "path": "/spec/template/spec/containers/0/env/0"},
         ],
     ),
 ]

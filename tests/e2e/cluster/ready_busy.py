@@ -48,7 +48,7 @@ def start():
 
     # The test creates the job's pods.
     control_plane.start(controllers="*,-node-lifecycle-controller,-job-controller")
-    for folder in ("namespaces", "scheduling", "workloads"):
+    for folder in ("namespaces", "workloads"):
         kubectl(f"apply --server-side -k build/kubernetes/{folder}")
     assert wait(lambda: kubectl("get serviceaccount -n run default --ignore-not-found"))
 

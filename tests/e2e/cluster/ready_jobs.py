@@ -29,7 +29,7 @@ def start(job):
     create([nodes.node_of(host) for host in planned_nodes()])
     sh("build/kubernetes/nodes/apply.sh")
 
-    for folder in ("namespaces", "scheduling", "workloads"):
+    for folder in ("namespaces", "workloads"):
         kubectl(f"apply --server-side -k build/kubernetes/{folder}")
 
 
