@@ -230,7 +230,8 @@ def fabrics(shape, nodes):
 
 def training(shape):
     if shape.storage in ("outside", "host"):
-        yield f'storage files : nfs {{ server = "{SERVER}:/export", capacity = 100TB{shape.storage_fields} }}'
+        fields = shape.storage_fields + (", hosts = infra.store" if shape.storage == "host" else "")
+        yield f'storage files : nfs {{ server = "{SERVER}:/export", capacity = 100TB{fields} }}'
         yield "volume data { storage = files, size = 1TB, access = read_write_many }"
     else:
         yield f"storage files : ceph {{ hosts = infra.store, disks = data, network = lan, {shape.storage_fields} }}"

@@ -254,7 +254,9 @@ class Fabric:
             for group in groups:
                 if any(pair <= {cable.b for cable in group} for pair in pairs):
                     crossing -= group
-            if addressed:
+
+            # On a RoCE fabric, each port of a host without GPUs is a rail, as on InfiniBand.
+            if addressed and (self.reported["kind"] == "ethernet" or host in self.bundle.gpu_hosts):
                 spares |= cables.difference(*groups)
         return crossing - spares, spares
 
