@@ -140,6 +140,31 @@ fn overridden_requests_take_part_in_placement() {
 }
 
 #[test]
+fn the_daemon_sets_of_the_bundle_take_part_in_placement() {
+    let project = Project::new(
+        r#"use std
+        cluster lab { kubernetes = "1.36", dns = 192.168.1.1 }
+        host head : server_1u
+        host gpu[2] : server_2u { gpu = l40s, gpus = 4 }
+        fabric lan : ethernet { attach = all, existing = true }
+        network lan { cidr = 192.168.1.0/24 }
+        control_plane { hosts = head }
+        pool gpus { hosts = gpu, cache_images = true }
+        workload job : batch {
+          image = "example.com/job:1", pool = gpus, gpus = 1, cpu = 1, memory = 1GiB
+        }"#,
+    );
+    let capacity: Value = serde_json::from_str(&project.run("capacity --format json", 0)).unwrap();
+    let addons = capacity["addons"].as_array().unwrap();
+
+    for (name, cpu, memory) in [("gpu-health", "20m", "96Mi"), ("image-cache", "10m", "16Mi")] {
+        let addon = addons.iter().find(|addon| addon["name"] == name).unwrap();
+        assert_eq!(addon["requests"], json!({ "cpu": cpu, "memory": memory }));
+        assert_eq!(addon["placed"], json!(["gpu-0", "gpu-1"]));
+    }
+}
+
+#[test]
 fn why_and_diff_show_customizations() {
     let project = lab("addon kueue { values { extra = 1 } }
         addon traefik { values { logs { access { enabled = true } } } }

@@ -331,6 +331,12 @@ impl Design {
             .or_else(|| workload.queue.and_then(|q| self.queues.get(q)?.pools.first().copied()))
     }
 
+    /// Whether a DaemonSet keeps images on the pool's nodes. Without workloads, there are none.
+    pub(crate) fn caches_images(&self, pool: PoolId) -> bool {
+        let runs_here = |workload| self.pool_of(workload) == Some(pool);
+        self.pools[pool].cache_images && self.workloads.iter().any(runs_here)
+    }
+
     /// Whether a pod of the queue must select its pool. Kueue chooses the nodes from the pod
     /// template, before a RuntimeClass adds its selector.
     pub(crate) fn needs_pool_selector(&self, queue: &Queue) -> bool {

@@ -1,4 +1,4 @@
-//! The pods of add-ons and gateways, for placement.
+//! The pods of add-ons, gateways and the bundle's own DaemonSets, for placement.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
@@ -24,6 +24,12 @@ use crate::support::base::k8s_quantity::quantity;
 pub const GATEWAY_REQUESTS: [(&str, &str); 2] = [("cpu", "100m"), ("memory", "128Mi")];
 /// The CPU and memory requests of an endpoint picker.
 pub const PICKER_REQUESTS: [(&str, &str); 2] = [("cpu", "500m"), ("memory", "1Gi")];
+/// The requests of the container of `gpu-health` that follows the kernel's log.
+pub const KERNEL_LOG_REQUESTS: [(&str, &str); 2] = [("cpu", "10m"), ("memory", "16Mi")];
+/// The requests of the container of `gpu-health` that sets the node's condition.
+pub const DETECTOR_REQUESTS: [(&str, &str); 2] = [("cpu", "10m"), ("memory", "80Mi")];
+/// The requests of the pod that keeps a pool's images on a node.
+pub const IMAGE_CACHE_REQUESTS: [(&str, &str); 2] = [("cpu", "10m"), ("memory", "16Mi")];
 
 /// The nodes on which a pod can run.
 #[derive(Clone, Copy, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
@@ -127,6 +133,15 @@ struct Builder<'a> {
 
 /// Requests in thousandths of their units.
 type Requests = Vec<(&'static str, i128)>;
+
+/// The requests of a pod with these containers.
+fn total_requests(containers: &[[(&'static str, &str); 2]]) -> Requests {
+    let mut sums = BTreeMap::new();
+    for (name, amount) in containers.iter().flatten() {
+        *sums.entry(*name).or_default() += quantity(amount).unwrap_or(0);
+    }
+    sums.into_iter().collect()
+}
 
 impl Builder<'_> {
     fn pools(&self, scope: Scope) -> Vec<PoolId> {
@@ -301,12 +316,21 @@ impl Builder<'_> {
         }
     }
 
+    /// Adds the DaemonSets with requests that belong to no chart.
+    fn add_own_agents(&mut self) {
+        let design = self.c.design;
+        for pool in design.pools.ids().into_iter().filter(|pool| design.watches_gpus(*pool)) {
+            let requests = total_requests(&[KERNEL_LOG_REQUESTS, DETECTOR_REQUESTS]);
+            self.add("gpu-health", Scope::Pool(pool), None, requests);
+        }
+        for pool in design.pools.ids().into_iter().filter(|pool| design.caches_images(*pool)) {
+            let requests = total_requests(&[IMAGE_CACHE_REQUESTS]);
+            self.add("image-cache", Scope::Pool(pool), None, requests);
+        }
+    }
+
     fn add_gateways(&mut self) {
         let design = self.c.design;
-        let parse = |requests: [(&'static str, &str); 2]| {
-            requests.map(|(name, amount)| (name, quantity(amount).unwrap_or(0))).to_vec()
-        };
-
         for gateway in design.gateways.iter() {
             if gateway.controller != GatewayController::Agentgateway {
                 continue;
@@ -314,13 +338,13 @@ impl Builder<'_> {
 
             let scope = gateway.pool.map_or(Scope::Services, Scope::Pool);
             let name = format!("gateway/{}", gateway.name);
-            self.add(&name, scope, gateway.replicas(design), parse(GATEWAY_REQUESTS));
+            self.add(&name, scope, gateway.replicas(design), total_requests(&[GATEWAY_REQUESTS]));
 
             for route in
                 design.routes_of(gateway).iter().filter(|route| !route.port.models.is_empty())
             {
                 let name = format!("gateway/{}", route.workload.picker());
-                self.add(&name, scope, Some(1), parse(PICKER_REQUESTS));
+                self.add(&name, scope, Some(1), total_requests(&[PICKER_REQUESTS]));
             }
         }
     }
@@ -335,6 +359,7 @@ impl Addons {
             let addon = c.design.addons.iter().find(|addon| addon.name == release.chart.name);
             rows(&release.chart.name).for_each(|row| builder.add_row(row, release, addon));
         }
+        builder.add_own_agents();
 
         for addon in c.design.addons.iter().filter(|addon| addon.enabled) {
             for pod in &addon.requests {

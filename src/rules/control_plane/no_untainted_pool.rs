@@ -1,4 +1,5 @@
 use crate::language::design::{Cluster, Component, PoolId, PoolRole};
+use crate::plan::nodes::placement::addons::DAEMON_SET;
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule};
 use crate::support::base::{Diagnostic, Report, Severity};
 
@@ -20,7 +21,9 @@ fn check(cx: &Context, report: &mut Report) {
 
     // The add-ons of an existing cluster already have their nodes.
     let is_existing = cx.design.cluster.supplier(Component::Kubernetes).is_owner();
-    if !cx.whole || is_existing && cx.nodes.addon_pods.is_empty() && cx.design.addons.is_empty() {
+    // The built-in DaemonSets tolerate the taints of their pools.
+    let has_services = cx.nodes.addon_pods.iter().any(|pod| pod.controller != DAEMON_SET);
+    if !cx.whole || is_existing && !has_services && cx.design.addons.is_empty() {
         return;
     }
 

@@ -19,6 +19,7 @@ use crate::generate::lower::kinds::{amounts, env_from_field, strings};
 use crate::generate::lower::object::Document;
 use crate::language::design::Pool;
 use crate::language::design::health::{CONDITION, TAINT};
+use crate::plan::addons::pods::{DETECTOR_REQUESTS, KERNEL_LOG_REQUESTS};
 use crate::plan::objects::kinds::containers::{host_path_volume, mount};
 use crate::support::base::xid;
 use crate::support::versions;
@@ -146,7 +147,7 @@ fn kernel_log() -> Container {
     Container {
         command: Some(strings(["sh", "-c", &script])),
         volume_mounts: Some(vec![mount("state", STATE)]),
-        ..container("kernel-log", ["16Mi", "64Mi"], security)
+        ..container("kernel-log", KERNEL_LOG_REQUESTS, "64Mi", security)
     }
 }
 
@@ -166,18 +167,23 @@ fn detector() -> Container {
         ])),
         env: Some(vec![env_from_field("NODE_NAME", "spec.nodeName")]),
         volume_mounts: Some(vec![read_only("state", STATE), read_only("config", "/config")]),
-        ..container("detector", ["80Mi", "128Mi"], security)
+        ..container("detector", DETECTOR_REQUESTS, "128Mi", security)
     }
 }
 
 /// It has no CPU limit, because the detector must read its file before its first report.
-fn container(name: &str, [request, limit]: [&str; 2], security: SecurityContext) -> Container {
+fn container(
+    name: &str,
+    requests: [(&str, &str); 2],
+    memory_limit: &str,
+    security: SecurityContext,
+) -> Container {
     Container {
         name: name.into(),
         image: Some(versions::PROBLEM_DETECTOR.into()),
         resources: Some(ResourceRequirements {
-            requests: Some(amounts([("cpu", "10m"), ("memory", request)])),
-            limits: Some(amounts([("memory", limit)])),
+            requests: Some(amounts(requests)),
+            limits: Some(amounts([("memory", memory_limit)])),
             claims: None,
         }),
         security_context: Some(SecurityContext {

@@ -11,7 +11,8 @@ use super::super::super::kinds::{amounts, non_empty};
 use super::super::super::object::Document;
 use super::super::Input;
 use super::super::pods::daemon_set;
-use crate::language::design::{Design, Pool, PoolId};
+use crate::language::design::{Pool, PoolId};
+use crate::plan::addons::pods::IMAGE_CACHE_REQUESTS;
 use crate::support::base::compact::IntoSet as _;
 
 const NAME: &str = "app.kubernetes.io/name";
@@ -20,13 +21,9 @@ const NAME: &str = "app.kubernetes.io/name";
 pub fn lower(input: &Input) -> Vec<Document> {
     let pools = input.design().pools.with_ids();
     pools
-        .filter(|(id, pool)| pool.cache_images && is_used(input.design(), *id))
+        .filter(|(id, _)| input.design().caches_images(*id))
         .map(|(id, pool)| prepull_daemon_set(input, id, pool))
         .collect()
-}
-
-fn is_used(design: &Design, pool: PoolId) -> bool {
-    design.workloads.iter().any(|w| design.pool_of(w) == Some(pool))
 }
 
 fn prepull_daemon_set(input: &Input, id: PoolId, pool: &Pool) -> Document {
@@ -81,6 +78,6 @@ fn pause() -> Container {
 }
 
 fn minimal_resources() -> ResourceRequirements {
-    let amounts = Some(amounts([("cpu", "10m"), ("memory", "16Mi")]));
+    let amounts = Some(amounts(IMAGE_CACHE_REQUESTS));
     ResourceRequirements { requests: amounts.clone(), limits: amounts, claims: None }
 }
