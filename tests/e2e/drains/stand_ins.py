@@ -11,6 +11,9 @@ from kit.threads import background
 START_SECONDS = 1.5
 STOP_SECONDS = 0.3
 ADDONS = "lab-addons"
+# The bundle has its own DaemonSets in kube-system.
+ADDON_NAMESPACES = (ADDONS, "kube-system")
+IN_BUNDLE = ("gpu-health", "image-cache")
 POOL = "aic.local.node-restriction.kubernetes.io/pool"
 POLICY = api.new("nvidia.com/v1", "ClusterPolicy", "cluster-policy")
 
@@ -74,7 +77,7 @@ class Pods:
             states[uid], self.changed_at = state, time.monotonic()
             if state in self.due:
                 self.due[state].put((self.changed_at, uid))
-            if pod["metadata"]["namespace"] == ADDONS:
+            if pod["metadata"]["namespace"] in ADDON_NAMESPACES:
                 continue
 
             had_pods = bool(ready[workload])
@@ -138,6 +141,7 @@ def containers_of(addons: list[dict]) -> list[dict]:
 def add_addons(addons: list[dict], hosts: list[dict]) -> None:
     """Creates controllers with the requests that `aic capacity` lists. The scheduler places their pods."""
     addons = [addon for addon in addons if set(addon["requests"].values()) - {"0", "0m"}]
+    addons = [addon for addon in addons if addon["name"] not in IN_BUNDLE]
 
     for pool, host in {host["pool"]: host["name"] for host in hosts}.items():
         agents = [addon for addon in addons if addon["kind"] == "DaemonSet" and host in addon["placed"]]

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import stand_ins
 import yaml
-from stand_ins import ADDONS, POLICY, Pods, workload_of
+from stand_ins import ADDON_NAMESPACES, ADDONS, POLICY, Pods, workload_of
 
 from kit import api, control_plane
 from kit.bundle import load, objects, planned_nodes
@@ -71,7 +71,7 @@ def install(bundle: Path, capacity: dict, pods: Pods, log: Callable[[str], None]
     expected = sum(workload["pods"] for workload in capacity["workloads"])
 
     def own(*states: str) -> list[dict]:
-        return [pod for pod in pods.having(*states) if pod["metadata"]["namespace"] != ADDONS]
+        return [pod for pod in pods.having(*states) if pod["metadata"]["namespace"] not in ADDON_NAMESPACES]
 
     assert wait(lambda: len(own("ready", "unschedulable")) == expected, 120), "the workloads have too few pods"
     if not wait(lambda: not own("unschedulable"), 3):
@@ -164,7 +164,8 @@ def workload_namespaces() -> list[dict]:
 def begin_reset() -> None:
     api.call("DELETE", api.url(POLICY), codes=(200, 404))
     for kind in ("Deployment", "DaemonSet"):
-        api.call("DELETE", api.path("apps/v1", kind, ADDONS))
+        for namespace in ADDON_NAMESPACES:
+            api.call("DELETE", api.path("apps/v1", kind, namespace))
     for namespace in workload_namespaces():
         api.call("DELETE", api.url(namespace), codes=(200, 404, 409))
     for kind in (("apps/v1", "Deployment"), ("batch/v1", "Job")):
