@@ -136,6 +136,28 @@ fn the_racks_take_hosts_by_their_units_and_power() {
 }
 
 #[test]
+fn a_workload_does_not_fit_in_an_empty_pool() {
+    let design = r#"use std
+        param count : Int = 2
+        cluster site { kubernetes = "1.36", existing = [kubernetes] }
+        host app : cpu_1u
+        host node[count] : l40s_2u
+        pool apps { hosts = app }
+        pool gpus { hosts = node }
+        workload chat : service {
+          pool = gpus, image = "example.com/chat:1", gpus = 1, cpu = 8, memory = 16GiB
+        }"#;
+    let dir = directory(&[("cluster.aic", design)]);
+
+    let (_, out, _) = aic(dir.path(), &["capacity", "--minimize", "count"]);
+    assert!(out.contains("--set count=1"), "{out}");
+
+    let (status, out, _) = aic(dir.path(), &["capacity", "--set", "count=0"]);
+    assert!(status == 1 && out.contains("the pool of `chat` has no hosts"), "{out}");
+    assert_eq!(aic(dir.path(), &["capacity", "--set", "count=1"]).0, 0);
+}
+
+#[test]
 fn the_search_trades_a_large_count_for_a_small_one() {
     let design = r#"use std
         param many : Int = 200

@@ -160,7 +160,8 @@ fn print_report(c: &Compilation, arguments: &Arguments) -> Result<bool, String> 
 
 /// Prints and optionally draws the placement. Returns whether everything fits.
 fn print_placement(c: &Compilation, arguments: &Arguments) -> Result<bool, String> {
-    let (nodes, problem) = (&c.nodes, missing_paths(c).into_iter().next());
+    let nodes = &c.nodes;
+    let problem = without_hosts(c).or_else(|| missing_paths(c).into_iter().next());
     if let Some(file) = &arguments.svg {
         draw(c, nodes, file)?;
     }
@@ -250,6 +251,19 @@ fn placement_json(c: &Compilation, nodes: &Nodes, problem: Option<&str>) -> Valu
     value["serving"] = serving::json(c);
     value["depends_on_order"] = depends_on_order.into();
     value
+}
+
+/// Names a workload whose pool is empty. Such a workload is never `sound`, so placement skips it.
+fn without_hosts(c: &Compilation) -> Option<String> {
+    for workload in c.design.workloads.iter().filter(|workload| !workload.is_template()) {
+        let pool = c.design.pool_of(workload).and_then(|pool| c.design.pools.get(pool));
+
+        // After an error, the hosts may only be unreadable.
+        if c.is_complete && pool.is_some_and(|pool| pool.hosts.is_empty()) {
+            return Some(format!("the pool of `{}` has no hosts", workload.name));
+        }
+    }
+    None
 }
 
 /// The paths that are missing although nothing has failed, unless the design allows them.

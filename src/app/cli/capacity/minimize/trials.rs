@@ -257,14 +257,6 @@ pub fn show_progress(text: &str) {
     }
 }
 
-/// The placement skips the workloads of a pool that is empty.
-fn without_hosts(c: &Compilation) -> Option<String> {
-    c.design.workloads.iter().filter(|it| it.sound && !it.is_template()).find_map(|workload| {
-        let pool = &c.design.pools[c.design.pool_of(workload)?];
-        pool.hosts.is_empty().then(|| format!("the pool of `{}` has no hosts", workload.name))
-    })
-}
-
 fn obstacles(c: &Compilation, denies_warnings: bool) -> Obstacles {
     let mut all = Obstacles::new();
     for found in &c.diagnostics {
@@ -293,9 +285,8 @@ fn obstacles(c: &Compilation, denies_warnings: bool) -> Obstacles {
 
     let unplaced =
         (c.is_complete && c.nodes.proof != Proof::Fits).then(|| super::super::verdict(c, &c.nodes));
-    if let Some(message) =
-        unplaced.or_else(|| without_hosts(c)).or(super::super::missing_paths(c).pop())
-    {
+    let without_hosts = super::super::without_hosts(c);
+    if let Some(message) = unplaced.or(without_hosts).or(super::super::missing_paths(c).pop()) {
         all.insert(Key { class: Class::Need, code: "placement", span: None }, message);
     }
     all
