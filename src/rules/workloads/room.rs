@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::language::design::{Edit, HostId, Workload};
+use crate::language::design::{Edit, HostId, Manager, Workload};
 use crate::plan::nodes::PodShape;
 use crate::plan::nodes::placement::addons::DAEMON_SET;
 use crate::rules::Context;
@@ -13,7 +13,8 @@ use crate::support::base::names::some_of;
 pub(in crate::rules) struct Room {
     pub millicores: i128,
     pub bytes: i128,
-    threads_per_core: i128,
+    /// The step of a suggested request: a whole core if the pool pins CPUs, and otherwise 1.
+    cpu_step: i128,
     /// The millicores that each add-on takes.
     taken: BTreeMap<String, i128>,
 }
@@ -21,10 +22,14 @@ pub(in crate::rules) struct Room {
 impl Room {
     pub fn on(cx: &Context, host: HostId) -> Option<Self> {
         let node = cx.nodes.allocatable(host)?;
+        let pool = cx.nodes.pool_of_host[host].map(|pool| &cx.design.pools[pool]);
+        let pins_cpus = pool.is_some_and(|pool| pool.cpu_manager == Manager::Static);
+        let cpu_step = if pins_cpus { cx.host(host).system.threads_per_core().max(1) } else { 1 };
+
         let mut room = Self {
             millicores: node["cpu"] * 1000,
             bytes: node["memory"],
-            threads_per_core: cx.host(host).system.threads_per_core().max(1).into(),
+            cpu_step: cpu_step.into(),
             taken: BTreeMap::new(),
         };
 
@@ -51,9 +56,9 @@ impl Room {
         pod.millicores() <= self.millicores && memory(pod) <= self.bytes
     }
 
-    /// Whole cores only, which the static CPU manager may require.
+    /// The static CPU manager may require whole cores.
     pub fn cpus(&self) -> i128 {
-        self.millicores / 1000 / self.threads_per_core * self.threads_per_core
+        self.millicores / 1000 / self.cpu_step * self.cpu_step
     }
 
     /// Lowers the requests that are too large. `role` is the prefix of their fields.
