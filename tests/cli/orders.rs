@@ -152,7 +152,10 @@ fn a_workload_does_not_fit_in_an_empty_pool() {
     let (_, out, _) = aic(dir.path(), &["capacity", "--minimize", "count"]);
     assert!(out.contains("--set count=1"), "{out}");
 
-    let (status, out, _) = aic(dir.path(), &["capacity", "--set", "count=0"]);
+    let (status, out, errors) = aic(dir.path(), &["build", "--set", "count=0"]);
+    assert!(status == 1 && (out + &errors).contains("AIC0722"), "{errors}");
+
+    let (status, out, _) = aic(dir.path(), &["capacity", "--set", "count=0", "--warn", "AIC0722"]);
     assert!(status == 1 && out.contains("the pool of `chat` has no hosts"), "{out}");
     assert_eq!(aic(dir.path(), &["capacity", "--set", "count=1"]).0, 0);
 }

@@ -195,6 +195,7 @@ impl Builder<'_, '_> {
                 })
             }));
         }
+        // Most rules read the pool's first host. AIC0722 reports the users of an empty pool.
         Pool { sound: r.sound() && !pool.hosts.is_empty(), ..pool }
     }
 }

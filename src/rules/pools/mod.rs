@@ -1,6 +1,7 @@
 //! Rules for pools: kubelet reservations, NUMA, HugePages and membership.
 
 pub(super) mod cpu_reservation;
+mod empty_pool;
 pub(super) mod host_in_multiple_pools;
 pub(super) mod hugepages_missing;
 pub(super) mod hugepages_size;
@@ -48,6 +49,7 @@ pub static RULES: &[&Rule] = &[
     &unwritten_firmware::RULE,
     &unpinned_cpus::RULE,
     &unpooled_gpus::RULE,
+    &empty_pool::RULE,
 ];
 
 fn threads_per_core(cx: &Context, pool: &Pool) -> i64 {
