@@ -178,6 +178,19 @@ impl Design {
         self.cluster.allows(addition) || addition.is_needed(self)
     }
 
+    /// The allowed extras, without those that this kind of cluster never gets.
+    pub(crate) fn available_extras(&self) -> Vec<Extra> {
+        let mut extras = self.cluster.allowed_extras();
+        extras.retain(|extra| match extra {
+            Extra::Health => self.supports_health(),
+            Extra::Priorities => self.cluster.allows(Addition::PodPriorities),
+            Extra::Acceptance => self.cluster.allows(Addition::AcceptanceTests),
+            Extra::Monitoring => self.cluster.allows(Addition::Metrics),
+            _ => true,
+        });
+        extras
+    }
+
     /// Whether the namespace of a queue has a protective addition. A Role needs all of them,
     /// because it lets people into the namespace whom the administrator does not trust.
     pub(crate) fn adds_to_queues(&self, addition: Addition) -> bool {

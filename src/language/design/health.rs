@@ -14,6 +14,11 @@ pub(crate) const CONDITION: &str = "GPUFailed";
 const FAULTS_PER_GPU_IN_30_DAYS: f64 = 419.0 / 54.0 / 16_384.0 * 30.0;
 
 impl Design {
+    /// Whether the bundle can add the extra at all. Other clusters have their owner's detectors.
+    pub(crate) fn supports_health(&self) -> bool {
+        self.installs_cluster() && !self.cluster.distribution.has(Capability::OperatorCatalog)
+    }
+
     /// Whether a host of the pool is tainted after its GPU has failed. Servers need this too,
     /// or their new pods keep landing on the faulty host.
     pub(crate) fn watches_gpus(&self, id: PoolId) -> bool {
@@ -31,8 +36,7 @@ impl Design {
     pub(crate) fn may_watch_gpus(&self, pool: &Pool) -> bool {
         let mut servers = self.control_plane.iter().flat_map(|plane| &plane.hosts);
 
-        self.installs_cluster()
-            && !self.cluster.distribution.has(Capability::OperatorCatalog)
+        self.supports_health()
             && pool.gpu.is_some()
             && self.gpu_vendor(pool) == Some(GpuVendor::Nvidia)
             && !servers.any(|server| pool.hosts.contains(server))

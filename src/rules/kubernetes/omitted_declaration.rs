@@ -5,7 +5,7 @@ mod setup;
 use std::collections::BTreeSet;
 
 use crate::language::design::{
-    Capability, Component, Fabric, FabricId, FabricKind, KvNetwork, Pool, PoolId, PoolRole,
+    Capability, Component, Extra, Fabric, FabricId, FabricKind, KvNetwork, Pool, PoolId, PoolRole,
     Provisioner, Raid, Scheduler, Storage, StorageWord, TrainingForm, Volume, VolumeId, Workload,
     WorkloadWord, group_hosts,
 };
@@ -76,6 +76,7 @@ named_checks! {
     IGNORED_STARTUP = "ignored-startup", "`startup` has no effect on a job";
     IGNORED_POOL_SETTING = "ignored-pool-setting", "a pool's field has no effect without another";
     IGNORED_KEEP = "ignored-keep", "`keep` names what the bundle never changes";
+    IGNORED_EXTRA = "ignored-extra", "the bundle cannot add an extra to this cluster";
 }
 
 fn check(cx: &Context, report: &mut Report) {
@@ -114,6 +115,7 @@ fn check(cx: &Context, report: &mut Report) {
     report.extend(cx.fabrics().filter_map(|(id, fabric)| check_placement_group(cx, id, fabric)));
     check_manifests(cx, report);
     check_file_names(cx, report);
+    report.extend(check_extras(cx));
     report.extend(check_etcd(cx));
     report.extend(check_encryption(cx));
     for (_, workload, pool) in cx.workloads() {
@@ -132,6 +134,20 @@ fn omitted(
     help: &str,
 ) -> Option<Diagnostic> {
     Some(check.tag(RULE.diagnostic(message)).at(at, "declared here").help(help))
+}
+
+fn check_extras(cx: &Context) -> Option<Diagnostic> {
+    let cluster = &cx.design.cluster;
+    let available = cx.design.available_extras();
+    let extra = cluster.extras.as_ref()?.iter().find(|extra| !available.contains(extra))?;
+
+    let reason = if *extra == Extra::Health {
+        "it needs hosts that the bundle installs, and a distribution other than OpenShift"
+    } else {
+        "the design has only some `namespaces` of the cluster"
+    };
+    let message = format!("the extra `{extra}` has no effect, because {reason}");
+    omitted(IGNORED_EXTRA, cluster.at.field("extras"), message, "remove it from `extras`")
 }
 
 fn check_rdma_names(cx: &Context, report: &mut Report) {

@@ -87,7 +87,7 @@ fn objects_in(c: &Compilation, artifacts: &Artifacts, folder: Folder) -> Option<
 }
 
 fn extras(c: &Compilation) -> String {
-    let extras = c.design.cluster.allowed_extras();
+    let extras = c.design.available_extras();
     if extras.is_empty() {
         return "The bundle has only what the design states or needs.".into();
     }
