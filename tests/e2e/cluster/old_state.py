@@ -92,6 +92,8 @@ def test_resume() -> None:
 def test_offline() -> None:
     dead_hosts.start(GATEWAY)
     edit('kubernetes = "1.36"', 'kubernetes = "1.36", maintenance = [gpu[0]]')
+    # A rollout that changes only Nodes does not run plan.sh.
+    edit("chat:1", "chat:2")
     write_rollout()
     edit("https://github.com/", "https://127.0.0.1:1/", Path("build/install/contents.tsv"))
 
