@@ -14,7 +14,7 @@ pub(crate) const CONDITION: &str = "GPUFailed";
 const FAULTS_PER_GPU_IN_30_DAYS: f64 = 419.0 / 54.0 / 16_384.0 * 30.0;
 
 impl Design {
-    /// Whether the bundle can add the extra at all. Other clusters have their owner's detectors.
+    /// Whether the bundle can add the extra to any pool of this cluster.
     pub(crate) fn supports_health(&self) -> bool {
         self.installs_cluster() && !self.cluster.distribution.has(Capability::OperatorCatalog)
     }
