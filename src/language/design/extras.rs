@@ -145,9 +145,10 @@ impl Cluster {
             // These concern only the bundle's own pods and namespaces.
             Extra::NetworkPolicies | Extra::Hardening | Extra::Limits | Extra::Tuning => true,
             // These act on the whole cluster, or grant access to it.
-            Extra::Priorities | Extra::Health | Extra::Acceptance | Extra::Users => {
+            Extra::Priorities | Extra::Acceptance | Extra::Users => {
                 self.supplier(Component::Kubernetes).is_bundle()
             }
+            Extra::Health => self.supports_health(),
             Extra::Monitoring => false,
         }
     }
@@ -182,7 +183,7 @@ impl Design {
     pub(crate) fn available_extras(&self) -> Vec<Extra> {
         let mut extras = self.cluster.allowed_extras();
         extras.retain(|extra| match extra {
-            Extra::Health => self.supports_health(),
+            Extra::Health => self.cluster.supports_health(),
             Extra::Priorities => self.cluster.allows(Addition::PodPriorities),
             Extra::Acceptance => self.cluster.allows(Addition::AcceptanceTests),
             Extra::Monitoring => self.cluster.allows(Addition::Metrics),

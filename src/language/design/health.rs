@@ -1,7 +1,7 @@
 //! The extra `health`: which pools react to a failed GPU, and how many faults a job expects.
 
 use super::gpu_choice::total_gpus;
-use super::{Addition, Capability, Design, GpuVendor, Pool, PoolId, Workload};
+use super::{Addition, Capability, Cluster, Component, Design, GpuVendor, Pool, PoolId, Workload};
 
 /// The key of the taint. The controller requires this prefix.
 pub(crate) const TAINT: &str = "readiness.k8s.io/gpu-failed";
@@ -13,12 +13,15 @@ pub(crate) const CONDITION: &str = "GPUFailed";
 /// arXiv:2407.21783, section 3.3.4.
 const FAULTS_PER_GPU_IN_30_DAYS: f64 = 419.0 / 54.0 / 16_384.0 * 30.0;
 
-impl Design {
+impl Cluster {
     /// Whether the bundle can add the extra to any pool of this cluster.
-    pub(crate) fn supports_health(&self) -> bool {
-        self.installs_cluster() && !self.cluster.distribution.has(Capability::OperatorCatalog)
+    pub(super) fn supports_health(&self) -> bool {
+        self.supplier(Component::Hosts).is_bundle()
+            && !self.distribution.has(Capability::OperatorCatalog)
     }
+}
 
+impl Design {
     /// Whether a host of the pool is tainted after its GPU has failed. Servers need this too,
     /// or their new pods keep landing on the faulty host.
     pub(crate) fn watches_gpus(&self, id: PoolId) -> bool {
@@ -36,7 +39,7 @@ impl Design {
     pub(crate) fn may_watch_gpus(&self, pool: &Pool) -> bool {
         let mut servers = self.control_plane.iter().flat_map(|plane| &plane.hosts);
 
-        self.supports_health()
+        self.cluster.supports_health()
             && pool.gpu.is_some()
             && self.gpu_vendor(pool) == Some(GpuVendor::Nvidia)
             && !servers.any(|server| pool.hosts.contains(server))
