@@ -5,7 +5,7 @@ mod setup;
 use std::collections::BTreeSet;
 
 use crate::language::design::{
-    Capability, Component, Extra, Fabric, FabricId, FabricKind, KvNetwork, Pool, PoolId, PoolRole,
+    Capability, Component, Fabric, FabricId, FabricKind, KvNetwork, Pool, PoolId, PoolRole,
     Provisioner, Raid, Scheduler, Storage, StorageWord, TrainingForm, Volume, VolumeId, Workload,
     WorkloadWord, group_hosts,
 };
@@ -13,6 +13,7 @@ use crate::rules::checks::named_checks;
 use crate::rules::workloads::invalid_container_field::REFUSED_FOR_MANIFESTS;
 use crate::rules::{Check::Plain, Context, Coverage::*, NamedCheck, Rule};
 use crate::support::base::compact::set_of;
+use crate::support::base::names::list_of;
 use crate::support::base::{Diagnostic, Report, Severity, Span};
 
 pub static RULE: Rule = Rule {
@@ -139,15 +140,19 @@ fn omitted(
 fn check_extras(cx: &Context) -> Option<Diagnostic> {
     let cluster = &cx.design.cluster;
     let available = cx.design.available_extras();
-    let extra = cluster.extras.as_ref()?.iter().find(|extra| !available.contains(extra))?;
+    let ignored = cluster.extras.as_ref()?.iter().filter(|extra| !available.contains(extra));
+    let names = Vec::from_iter(ignored.map(|extra| format!("`{extra}`")));
+    if names.is_empty() {
+        return None;
+    }
 
-    let reason = if *extra == Extra::Health {
-        "it needs hosts that the bundle installs, and a distribution other than OpenShift"
-    } else {
-        "the design has only some `namespaces` of the cluster"
-    };
-    let message = format!("the extra `{extra}` has no effect, because {reason}");
-    omitted(IGNORED_EXTRA, cluster.at.field("extras"), message, "remove it from `extras`")
+    let names = list_of(&names, "or");
+    let message = format!("the bundle cannot add {names} to this cluster");
+    let found = omitted(IGNORED_EXTRA, cluster.at.field("extras"), message, "shorten `extras`")?;
+    Some(found.why(
+        "`health` needs hosts that the bundle installs, and a distribution other than OpenShift; \
+        a design with `namespaces` gets nothing that acts on the whole cluster",
+    ))
 }
 
 fn check_rdma_names(cx: &Context, report: &mut Report) {
