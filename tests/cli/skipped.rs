@@ -73,3 +73,16 @@ fn each_missing_fact_is_counted_and_listed() {
         assert!(run(&design, &["check", "--list-skipped"]).contains(listed));
     }
 }
+
+const EMPTY_POOL: &str = r#"
+host later[0] : l40s_2u
+pool next { hosts = later, gpu { driver = "580" } }
+"#;
+
+#[test]
+fn a_workload_in_an_allowed_empty_pool_is_not_checked() {
+    let design =
+        edited(DESIGN, "workload chat : inference {", "workload chat : inference { pool = next,");
+    let out = run(&(design + EMPTY_POOL), &["check", "--list-skipped", "--allow", "AIC0722"]);
+    assert!(out.contains("AIC0722") && out.contains("workload `chat`"), "{out}");
+}

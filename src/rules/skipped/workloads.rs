@@ -34,6 +34,16 @@ pub(super) fn add(cx: &Context, list: &mut List) {
         list.add("AIC0908", &subject, reason);
     }
 
+    // The design can allow AIC0722, which would otherwise stop it.
+    for workload in cx.design.workloads.iter().filter(|workload| !workload.sound) {
+        let queue = workload.queue.and_then(|queue| cx.design.queues.get(queue));
+        let mut pools = workload.pool.iter().chain(queue.into_iter().flat_map(|it| &it.pools));
+        if pools.any(|pool| cx.design.pools.get(*pool).is_some_and(|it| it.hosts.is_empty())) {
+            let subject = format!("workload `{}`", workload.name);
+            list.add("AIC0722", &subject, "one of its pools has no hosts, so all rules skip it");
+        }
+    }
+
     add_training(cx, list);
     add_loads(cx, list);
     add_objects(cx, list);
