@@ -86,3 +86,11 @@ fn a_workload_in_an_allowed_empty_pool_is_not_checked() {
     let out = run(&(design + EMPTY_POOL), &["check", "--list-skipped", "--allow", "AIC0722"]);
     assert!(out.contains("AIC0722") && out.contains("workload `chat`"), "{out}");
 }
+
+#[test]
+fn a_queue_takes_no_empty_pool_by_default() {
+    let design =
+        edited(DESIGN, "workload chat : inference {", "workload chat : inference { pool = gpus,");
+    let out = run(&format!("{design}{EMPTY_POOL}queue team {{}}"), &["check", "--list-skipped"]);
+    assert!(!out.contains("AIC0722"), "{out}");
+}

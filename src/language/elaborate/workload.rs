@@ -181,6 +181,12 @@ fn start_at_minimum(workload: &mut Workload) {
 fn gpu_pools(design: &Design, r: &Reader<'_, '_>) -> Vec<PoolId> {
     let with_gpus = design.pools.with_ids().filter(|(_, pool)| pool.gpu.is_some());
     let mut pools = Vec::from_iter(with_gpus.map(|(id, _)| id));
+
+    // A pool without hosts runs no job. If all are empty, AIC0722 names one.
+    let has_hosts = |id: &PoolId| !design.pools[*id].hosts.is_empty();
+    if pools.iter().any(has_hosts) {
+        pools.retain(has_hosts);
+    }
     pools.order_by_key(|id| design.pools[*id].is_reserved());
     if !pools.is_empty() {
         return pools;
