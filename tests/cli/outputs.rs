@@ -105,7 +105,7 @@ fn each_output_replaces_only_an_earlier_one() {
     let foreign = [
         example("training")["cluster.aic"].clone(),
         "name,rack,unit,serial,mac\ngpu-0,a,1,,\n".into(),
-        "# Notes\n\nThe lock file starts like this:\n\naic-lock 4 aic 0.13\n".into(),
+        "# Notes\n\nThe lock file starts like this:\n\naic-lock 4 aic 0.14\n".into(),
         "<!doctype html>\n<title>Our site</title>\n".into(),
     ];
     // Each command ends with its option. The file is that argument, or is inside it.

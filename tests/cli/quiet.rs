@@ -32,7 +32,7 @@ fn a_second_plan_is_made_only_if_its_result_matters() {
         spine = sn5610, racks = room }\n";
     let leaves = (0..4).map(|n| format!("lan.leaf[{n}] name=lan-leaf-{n} rack=room\n"));
     let lock = format!(
-        "aic-lock 4 aic 0.13\n{}room.cp name=room-cp to.data/0=lan-leaf-2:swp1s0#1 \
+        "aic-lock 4 aic 0.14\n{}room.cp name=room-cp to.data/0=lan-leaf-2:swp1s0#1 \
         to.data/1=lan-leaf-3:swp1s0#2\n",
         String::from_iter(leaves)
     );

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 use super::{Cache, StringMap};
 
-pub const RELEASES: [&str; 12] = [
+pub const RELEASES: [&str; 13] = [
     "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0",
-    "0.11.0", "0.12.0",
+    "0.11.0", "0.12.0", "0.13.0",
 ];
 
 pub fn designs(release: &str) -> PathBuf {

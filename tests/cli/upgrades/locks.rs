@@ -26,7 +26,7 @@ fn a_lost_lock_is_restored_from_the_bundle_with_its_version() {
         project.remove("cluster.lock");
 
         project.run("lock --from build", true);
-        assert!(!project.header().ends_with("0.13"), "{release}");
+        assert!(!project.header().ends_with("0.14"), "{release}");
         project.upgrade("build");
         assert_eq!(blocks(&project), before, "{release}");
     }

@@ -10,7 +10,7 @@ use std::process::Command;
 
 use crate::common::{aic, directory, edited, releases, write_files};
 
-const CURRENT_HEADER: &str = "aic-lock 4 aic 0.13";
+const CURRENT_HEADER: &str = "aic-lock 4 aic 0.14";
 const POOLS: &str = "build/kubernetes/rails/ippools.yaml";
 
 struct Project(tempfile::TempDir);

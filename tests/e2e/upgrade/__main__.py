@@ -201,7 +201,7 @@ def upgrade(project: Project) -> None:
     assert not changes, f"the cluster differs from the new bundle:\n{changes}"
 
     header = Path("cluster.lock").read_text().partition("\n")[0]
-    assert header == "aic-lock 4 aic 0.13", header
+    assert header == "aic-lock 4 aic 0.14", header
 
 
 main(
