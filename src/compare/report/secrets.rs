@@ -63,6 +63,8 @@ pub(crate) fn hide_in_change(change: &mut Change) {
     let kind = change.subject.kind().to_owned();
     let owner = Owner::of_change(change, &kind);
     let path = BundlePath(&change.file);
+    // The command of a workload is the user's, although `aic` writes its object.
+    let is_ours = owner.author == Author::Aic && !owner.is_opaque && !path.is_in(Folder::Workloads);
 
     match &mut change.what {
         ChangeKind::Added { value } if owner.is_opaque || path.is_under(Area::Install) => {
@@ -73,6 +75,9 @@ pub(crate) fn hide_in_change(change: &mut Change) {
         }
         ChangeKind::Fields { fields, .. } | ChangeKind::Lines { rows: fields, .. } => {
             for field in fields {
+                if is_ours && summarize_script(field) {
+                    continue;
+                }
                 hide_in_field(owner, field);
                 if path.is_switch_configuration() {
                     hide_switch_credentials(field);
@@ -92,6 +97,30 @@ pub(crate) fn hide_in_change(change: &mut Change) {
             hide_in_lines(path, piece, is_hidden);
         }
     }
+}
+
+/// An argument with more words than this is a script.
+const WORDS_OF_A_SCRIPT: usize = 12;
+
+/// Replaces a changed script in a container's command. With its words hidden one by one, it would
+/// fill a screen and say nothing. Returns whether the field is such a script.
+fn summarize_script(field: &mut Field) -> bool {
+    let has_script = |value: &Option<Value>| {
+        let arguments = match value {
+            Some(Value::Array(arguments)) => &arguments[..],
+            other => other.as_slice(),
+        };
+        let mut texts = arguments.iter().filter_map(Value::as_str);
+        texts.any(|text| text.split_whitespace().count() > WORDS_OF_A_SCRIPT)
+    };
+
+    let keys = keys_of(&field.path);
+    let is_command = matches!(keys[..], [.., "command" | "args"] | [.., "command" | "args", ""]);
+    let is_script = is_command && has_script(&field.old) && has_script(&field.new);
+    if is_script {
+        (field.old, field.new) = (Some("(script)".into()), Some("(changed script)".into()));
+    }
+    is_script
 }
 
 fn hide_in_lines(path: BundlePath, piece: &mut Piece, is_hidden: bool) {
