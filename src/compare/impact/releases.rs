@@ -21,8 +21,8 @@ pub static SKIPPED: &Fact =
     &fact(Impact::Rebuild, "this add-on must be upgraded one minor version at a time");
 pub static NETWORK_OPERATOR_SKIPPED: &Fact = &fact(
     Impact::Rebuild,
-    "NVIDIA supports no upgrade that skips a release; first roll out `addon network_operator { \
-    version = \"26.7.1\" }`, and then remove that line",
+    "NVIDIA supports no upgrade that skips a release; first roll out `@allow(addon-override, \
+    \"upgrade\") addon network_operator { version = \"26.7.1\" }`, and then remove that line",
 );
 pub static REMOVED: &Fact = &fact(Impact::Unknown, "uninstalling a release can delete its data");
 pub static DRIVER_REMOVED: &Fact =

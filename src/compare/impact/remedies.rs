@@ -65,7 +65,10 @@ fn chart_pins(failing: &[&Change], sides: [&Side; 2]) -> Vec<String> {
         let is_upgraded = after.get(name).is_some_and(|new| new.version != old.version);
         if is_upgraded && failing.iter().any(|change| change.file == values_file(name)) {
             let addon = name.replace('-', "_");
-            pins.push(format!("declare `addon {addon} {{ version = {:?} }}`", old.version));
+            pins.push(format!(
+                "declare `@allow(addon-override, \"deployed\") addon {addon} {{ version = {:?} }}`",
+                old.version
+            ));
         }
     }
     pins
