@@ -255,6 +255,6 @@ pub mod verify {
 
 pub mod versions {
     pub use crate::support::versions::{
-        CHARTS, CILIUM, DRIVERS, KUBERNETES, SGLANG, VLLM, VLLM_ROCM,
+        CHARTS, CILIUM, DRIVERS, KUBERNETES, Pin, SGLANG, VLLM, VLLM_ROCM,
     };
 }

@@ -32,7 +32,7 @@ pub(crate) mod installed;
 mod kubernetes;
 pub mod levels;
 mod lists;
-mod lock;
+pub(crate) mod lock;
 pub(crate) mod manifest_query;
 mod manifests;
 mod page;

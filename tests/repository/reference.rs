@@ -137,7 +137,9 @@ fn the_versions_page_is_current() {
         ## Kubernetes versions\n\n{}\n## NVIDIA driver versions\n\n{}\n\
         ## Versions of operators and Helm charts\n\n{}\n\
         An upgrade of the Network Operator must not skip a major release. From 26.4, first roll \
-        out `addon network_operator {{ version = \"26.7.1\" }}`, and then remove that line.\n\n\
+        out `@allow(addon-override, \"upgrade\") addon network_operator \
+        {{ version = \"26.7.1\" }}`, \
+        and then remove that line.\n\n\
         ## Versions of vLLM and SGLang\n\n{}",
         table(
             "Minor version | Patch version",

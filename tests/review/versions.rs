@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use aic::internal::compare::{Side, compare};
-use aic::internal::versions::CHARTS;
+use aic::internal::compare::{Impact, Side, compare};
+use aic::internal::versions::{CHARTS, KUBERNETES};
 
+use super::field_sweep::diff;
 use crate::common::{
-    EXAMPLES, StringMap, build_bundle, bundle_of, checked, commands, example, is_whole, some,
+    EXAMPLES, StringMap, build_bundle, bundle_of, checked, commands, example, is_whole, project,
+    some, with_file,
 };
 
 /// Whether a change from `edit(bundle)` to the bundle shows `earlier` and has a command.
@@ -68,7 +70,7 @@ fn every_chart_is_compared_under_every_installer() {
 }
 
 #[test]
-fn every_installed_image_is_compared() {
+fn every_installed_image_is_diff() {
     let pattern = regex::Regex::new(r#"image: "?([\w./-]+:[\w.-]+)"#).unwrap();
     let (mut seen, mut missed) = (BTreeSet::new(), Vec::new());
     for name in some(EXAMPLES.iter().rev(), 6) {
@@ -91,4 +93,74 @@ fn every_installed_image_is_compared() {
     }
     assert!(missed.is_empty(), "{missed:#?}");
     assert!(seen.len() >= if is_whole() { 10 } else { 1 }, "{seen:?}");
+}
+
+/// Each text in the tables of pins that looks like a version or an image tag.
+fn pinned_texts() -> BTreeSet<String> {
+    let literal = regex::Regex::new(r#"[":]((?:v|doca)?[0-9]+\.[0-9]+[\w.-]*)""#).unwrap();
+    let mut texts = BTreeSet::new();
+    for file in ["mod", "clouds", "packages"] {
+        let source = std::fs::read_to_string(format!("src/support/versions/{file}.rs")).unwrap();
+        texts.extend(literal.captures_iter(&source).map(|found| found[1].to_owned()));
+    }
+    texts.extend(KUBERNETES.iter().map(|version| version.patch.to_owned()));
+    texts
+}
+
+#[test]
+fn no_pin_outside_the_lock_file_drains_or_reboots_a_node() {
+    let aks = build_bundle(&checked(&project(include_str!("../data/aks.aic"))));
+    let bundles = EXAMPLES.iter().map(|name| (*name, bundle_of(name))).chain([("aks", &aks)]);
+
+    for (name, bundle) in some(bundles, 9) {
+        let plan: serde_json::Value = serde_json::from_str(&bundle["plan.json"]).unwrap();
+        let locked = Vec::from_iter(plan["versions"].as_object().unwrap().values());
+        let is_locked = |text: &String| {
+            let bare = text.trim_start_matches('v');
+            locked.iter().any(|version| version.as_str().unwrap().trim_start_matches('v') == bare)
+        };
+
+        // A pin counts only where it is a whole word, and not a part of an address or a version.
+        let pins = pinned_texts().into_iter().filter(|text| !is_locked(text));
+        let choices = Vec::from_iter(pins.map(|text| regex::escape(&text))).join("|");
+        let pattern =
+            regex::Regex::new(&format!(r#"(?m)([\s":v/])({choices})([\s"/+]|$)"#)).unwrap();
+        let earlier = |text: &String| pattern.replace_all(text, "$1$2-rc.1$3").into_owned();
+        let old =
+            StringMap::from_iter(bundle.iter().map(|(path, text)| (path.clone(), earlier(text))));
+
+        let changes = diff(&old, bundle).changes;
+        assert!(changes.iter().any(|change| change.why.is_some()), "{name}");
+        for change in changes {
+            let drains = matches!(change.impact, Impact::Drain | Impact::Reboot);
+            assert!(!drains, "{name}: {}", serde_json::to_string(&change).unwrap());
+        }
+    }
+}
+
+#[test]
+fn a_new_image_in_the_drivers_pod_restarts_the_driver() {
+    let bundle = bundle_of("lustre");
+    for image in ["v0.13.0", "v2.6", "2.29.4"] {
+        let file = "kubernetes/gpu/clusterpolicy.yaml";
+        let old = with_file(bundle, file, bundle[file].replace(image, &format!("{image}-rc.1")));
+        let comparison = diff(&old, bundle);
+        assert_eq!(comparison.worst(), Impact::Drain, "{image}");
+        assert!(commands(&comparison).contains("operate.sh driver "), "{image}");
+    }
+}
+
+#[test]
+fn only_a_new_minor_version_of_the_gpu_operator_leaves_a_driver_restart_pending() {
+    for name in ["starter", "layer"] {
+        for (version, is_pending) in [("v26.3.3", true), ("v26.7.1", false)] {
+            let mut files = example(name);
+            let pin = format!("\naddon gpu_operator {{ version = \"{version}\" }}\n");
+            files.get_mut("cluster.aic").unwrap().push_str(&pin);
+
+            let comparison = diff(&build_bundle(&checked(&files)), bundle_of(name));
+            let said = commands(&comparison);
+            assert_eq!(said.contains("GPU driver is pending"), is_pending, "{name}: {said}");
+        }
+    }
 }

@@ -578,13 +578,13 @@ fn lock_lifecycle_through_cli() {
     let (code, _, stderr) = aic(&lab, &["build", "--locked"]);
     assert!(code != 0 && stderr.contains("out of date"), "{stderr}");
     assert_mentions(&stderr, &["cluster.lock", "`aic build`"]);
-    assert_eq!((aic(&lab, &["build"]).0, read("cluster.lock").lines().count()), (0, 9));
+    assert_eq!((aic(&lab, &["build"]).0, read("cluster.lock").lines().count()), (0, 14));
     let kept = |line: &str| read("cluster.lock").contains(line);
     assert!(first.lines().all(kept), "{first}\n{}", read("cluster.lock"));
 
     // A removed host keeps its entry until the lock file is pruned.
     std::fs::write(lab.join("cluster.aic"), &old).unwrap();
-    assert_eq!((aic(&lab, &["build"]).0, read("cluster.lock").lines().count()), (0, 9));
+    assert_eq!((aic(&lab, &["build"]).0, read("cluster.lock").lines().count()), (0, 14));
     assert_eq!((aic(&lab, &["lock", "--prune"]).0, read("cluster.lock")), (0, first.clone()));
 
     // The design overrides the lock file only after an explicit `aic replan`.

@@ -33,6 +33,8 @@ pub struct Trials<'a> {
     /// The new project's input files, without the lock file.
     pub files: BTreeSet<&'a String>,
     pub hosts: usize,
+    /// Whether the lock file changes a version, which can be a cause besides the edits.
+    pub has_new_versions: bool,
 }
 
 impl Trials<'_> {
@@ -46,7 +48,9 @@ impl Trials<'_> {
         if !self.can_try(&hunks) {
             hunks = self.hunks(|piece| vec![piece]);
         }
-        if let [only] = &hunks[..] {
+        if let [only] = &hunks[..]
+            && !self.has_new_versions
+        {
             return Ok(Vec::from_iter(cause(only, edits, results)));
         }
         if !self.can_try(&hunks) {

@@ -41,6 +41,8 @@ pub struct Edits {
     pub all: Vec<String>,
     /// Without the values that only follow from other edits, such as the size of a pool.
     pub written: Vec<String>,
+    /// Whether a version in the lock file changes.
+    pub has_new_versions: bool,
 }
 
 /// `c` is the new design.
@@ -51,16 +53,36 @@ pub fn of_site(
 ) -> Result<Edits, String> {
     let mut edits = between(&old.outline(common)?, &new.outline(common)?);
 
+    let locks = [old, new].map(|side| side.read(&new.target.lock).unwrap_or_default());
+    let raised = changed_versions(&locks[0], &locks[1]);
+    edits.has_new_versions = !raised.is_empty();
+
     // No declaration shows the edit of a manifest or a table.
     let has_declarations = !edits.all.is_empty();
     for name in set_of(c.sources.iter().map(|(_, source)| &source.name)) {
-        let is_explained = has_declarations && (name.ends_with(".aic") || *name == new.target.lock);
+        let is_explained = match *name == new.target.lock {
+            true => has_declarations || edits.has_new_versions,
+            false => has_declarations && name.ends_with(".aic"),
+        };
         if !is_explained && old.read(name).is_some_and(|text| new.read(name) != Some(text)) {
             edits.all.push(of_file(name));
             edits.written.push(of_file(name));
         }
     }
+    edits.all.extend(raised);
     Ok(edits)
+}
+
+/// One line for each version that differs between the texts of two lock files.
+fn changed_versions(old: &str, new: &str) -> Vec<String> {
+    let [before, after] = [old, new].map(crate::plan::lock::versions::in_text);
+    let mut lines = Vec::new();
+    for (key, version) in &after.0 {
+        if let Some(former) = before.get(key).filter(|former| former != version) {
+            lines.push(format!("lock file: {key} `{former}` → `{version}`"));
+        }
+    }
+    lines
 }
 
 pub fn of_file(name: &str) -> String {
@@ -77,7 +99,7 @@ pub fn between(old: &Outline, new: &Outline) -> Edits {
     if lines.iter().any(|(title, _)| is_written(title)) {
         lines.retain(|(title, _)| is_written(title));
     }
-    Edits { all, written: grouped(&lines) }
+    Edits { all, written: grouped(&lines), has_new_versions: false }
 }
 
 /// Each change with the title of its declaration.

@@ -1,6 +1,8 @@
 //! `aic lock`: records deployed hardware in the lock file. Also handles lock updates for `aic
 //! build`.
 
+mod update;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -12,14 +14,16 @@ use super::previous::Previous;
 use super::sides::split_allowed_impacts;
 use super::upgrade::Upgrade;
 use super::{CompileArgs, print_line, writing};
+use crate::compare::Side;
 use crate::generate::Compilation;
 use crate::generate::bundle::saved::SavedBundle;
 use crate::generate::bundle::state::State;
 use crate::generate::project::{Disk, Target, targets};
+use crate::language::design::locked_versions::LockedVersions;
 use crate::language::design::{Lock, LockedDevice, Minor, Remedy};
 use crate::plan::lock::{
-    header, merged, migrate, moves, of_bundle, planned, pruned, read_backwards, without_gone,
-    without_gone_networks, write,
+    header, merged, migrate, moves, of_bundle, planned, pruned, read_backwards, versions,
+    without_gone, without_gone_networks, write,
 };
 use crate::rules;
 use crate::support::base::bundle_path::BundlePath;
@@ -28,9 +32,11 @@ use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 use crate::support::base::names::count_of;
 use crate::support::base::redact;
-use crate::support::base::{Changed, Diagnostic, Severity, Sources as _};
+use crate::support::base::{Changed, Diagnostic, Severity, Sources};
 use crate::support::disk;
 use crate::support::transaction::Transaction;
+use crate::support::versions::Pin;
+pub(super) use update::available_updates;
 
 #[derive(Args)]
 pub struct Arguments {
@@ -46,10 +52,15 @@ pub struct Arguments {
     prune: bool,
     /// Convert the lock file of an older version without building. Compares with the bundle, if
     /// there is one.
-    #[arg(long, conflicts_with_all = ["from", "prune"])]
+    #[arg(long, group = "change", conflicts_with_all = ["from", "prune"])]
     defaults: bool,
-    /// Show the changes from `--defaults` without writing the lock file.
-    #[arg(long, requires = "defaults")]
+    /// Raise the locked versions of these programs to the newest that aic knows, and show which
+    /// nodes that drains [default: all programs]
+    #[arg(long, value_name = "NAME", num_args = 0.., value_delimiter = ',', group = "change",
+        value_parser = update::pin_parser(), conflicts_with_all = ["from", "prune"])]
+    update: Option<Vec<Pin>>,
+    /// Show the changes from `--defaults` or `--update` without writing the lock file.
+    #[arg(long, requires = "change")]
     dry_run: bool,
     #[command(flatten)]
     common: CompileArgs,
@@ -80,9 +91,12 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     arguments.from.as_deref().map_or(Ok(()), super::previous::require_readable)?;
 
     let mut lines = Vec::new();
-    let code = match arguments.defaults {
-        true => upgrade_defaults(&targets, arguments, &mut transaction, &mut lines)?,
-        false => lock_all(&targets, arguments, &mut transaction, &mut lines)?,
+    let code = if let Some(pins) = &arguments.update {
+        update::raise_versions(&targets, pins, arguments, &mut transaction, &mut lines)?
+    } else if arguments.defaults {
+        upgrade_defaults(&targets, arguments, &mut transaction, &mut lines)?
+    } else {
+        lock_all(&targets, arguments, &mut transaction, &mut lines)?
     };
 
     if code == 0 {
@@ -176,7 +190,28 @@ fn upgrade_defaults(
 
 /// The lock with the new entries of the plan, and with this version.
 pub(super) fn next_entries(c: &Compilation) -> Lock {
-    Lock { accepted: Some(Minor::CURRENT), ..merged(&c.design.lock, &planned_lock(c)) }
+    let lock = Lock { accepted: Some(Minor::CURRENT), ..merged(&c.design.lock, &planned_lock(c)) };
+    with_planned_versions(lock, c)
+}
+
+/// An older lock file gets its versions only from its bundle, until an upgrade has compared them.
+fn with_planned_versions(mut lock: Lock, c: &Compilation) -> Lock {
+    if !lock.version().is_older() {
+        lock.versions = c.design.versions_to_lock();
+    }
+    lock
+}
+
+/// The versions that the bundle in a directory installs. There are none without a bundle.
+pub(super) fn deployed_versions(folder: &Path) -> LockedVersions {
+    let Some(bundle) = SavedBundle::open(folder) else { return LockedVersions::default() };
+    Side { paths: bundle.paths.clone(), texts: &bundle }.deployed_versions()
+}
+
+/// Whether the bundle names a version for which the lock file has no entry.
+pub(super) fn lacks_versions(c: &Compilation) -> bool {
+    let planned = c.design.versions_to_lock();
+    planned.0.keys().any(|key| c.design.lock.versions.get(key).is_none())
 }
 
 /// Computes the new lock. Returns `None` if errors in the design or lock file prevent this.
@@ -211,7 +246,15 @@ fn next_lock(
             recover(c, folder)?
         }
         None if arguments.prune => return prune(site, c).map(Some),
-        None if lock.exists && !has(|fix| *fix == Remedy::Rewrite) => resolve_duplicates(site, c)?,
+        None if lock.exists && !has(|fix| *fix == Remedy::Rewrite) => {
+            let mut lock = resolve_duplicates(site, c)?;
+            if let Some(bundle) = bundle
+                && lacks_versions(c)
+            {
+                lock.versions.complete_from(&deployed_versions(bundle));
+            }
+            lock
+        }
         None => {
             let deployed = bundle.map_or(Ok(Lock::of([])), |bundle| recover(c, bundle))?;
             merged(&resolve_duplicates(site, c)?, &deployed)
@@ -221,7 +264,8 @@ fn next_lock(
     // Record the deployed hardware even if the design still conflicts with it.
     let planned = site.with_lock(&locked)?;
     if !planned.has_errors() {
-        return Ok(Some(merged(&locked, &planned_lock(&planned))));
+        let lock = merged(&locked, &planned_lock(&planned));
+        return Ok(Some(with_planned_versions(lock, &planned)));
     }
     if locked.things.is_empty() {
         return Ok(None);
@@ -300,6 +344,7 @@ fn read_bundle(c: &Compilation, folder: &Path) -> Result<Lock, String> {
 /// this way, because it is what repairs one.
 fn recover(c: &Compilation, folder: &Path) -> Result<Lock, String> {
     let mut lock = read_bundle(c, folder)?;
+    lock.versions = deployed_versions(folder);
     let name = folder.display();
 
     // A bundle does not show whether the existing switches have followed its numbering.
@@ -445,15 +490,28 @@ impl<'a> Site<'a> {
         let is_current = start.starts_with(header(Minor::CURRENT).as_bytes());
 
         let mut texts = BTreeMap::new();
-        if !is_current && let Some(text) = self.target.disk.read(&self.path) {
-            let completed = match Previous::open(self, bundle)?.disk() {
-                Some(disk) => migrate::completed(&text, &disk),
-                None => migrate::completed(&text, &BTreeMap::<String, String>::new()),
-            };
+        if !is_current
+            && let Some(text) = self.target.disk.read(&self.path)
+            && migrate::is_older(&text)
+            && let Some(disk) = Previous::open(self, bundle)?.disk()
+        {
+            let completed = migrate::completed(&text, &disk, &deployed_versions(bundle));
             let completed = completed.map_err(|error| format!("{}/{error}", bundle.display()))?;
-            texts.extend(completed.map(|text| (self.path.clone(), text)));
+            texts.insert(self.path.clone(), completed);
         }
         Ok(Changed { rest: &self.target.disk, texts })
+    }
+
+    /// The files of an earlier revision. If its lock file is older, it gets the versions of the
+    /// working tree. With the newest ones, the upgrade would seem to lower them.
+    pub fn sources_of_revision<'r>(&self, files: &'r dyn Sources) -> Result<Changed<'r>, String> {
+        let mut texts = BTreeMap::new();
+        if let Some(text) = files.read(&self.path).filter(|text| migrate::is_older(text)) {
+            let current = self.sources(&self.target.out)?.read(&self.path).unwrap_or_default();
+            let lines = versions::missing_lines(&text, &versions::in_text(&current));
+            texts.insert(self.path.clone(), format!("{}\n{lines}", text.trim_end()));
+        }
+        Ok(Changed { rest: files, texts })
     }
 
     /// The directory of the deployed bundle, for a build into `out`. A build that converts the

@@ -270,13 +270,14 @@ pub fn require_lock(path: &str, c: &Compilation) -> Result<(), String> {
 /// Compiles a target as it is in a Git revision, with that revision's aic.toml and parameters.
 pub fn compile_revision(
     revision: &Revision,
+    sources: &dyn Sources,
     target: &Target,
     common: &CompileArgs,
 ) -> Result<Compilation, String> {
     let target = target.as_of(revision)?;
     let options = options_at(Some(revision), &target, common)?;
     let request = Request { levels: Some(&levels(&target, common)?), ..Request::default() };
-    let mut compilation = run(revision, &target.entry, options, request).0;
+    let mut compilation = run(sources, &target.entry, options, request).0;
     compilation.check_patches(&levels(&target, common)?);
     let passed = PassedStrings::new(common, &compilation.sources);
     passed.hide_in_messages(&mut compilation);

@@ -89,6 +89,14 @@ impl LockState {
             return Self::Absent;
         }
 
+        let is_recorded_version =
+            |(key, version): (&_, &String)| lock.versions.get(key) == Some(version);
+        if !lock.version().is_older()
+            && !c.design.versions_to_lock().0.iter().all(is_recorded_version)
+        {
+            return Self::Stale;
+        }
+
         // A lock file also keeps assignments that the plan no longer has.
         let plan = planned(&c.design, &c.topology);
         if is_recorded(lock, plan) || merged(lock, plan).things == lock.things {
@@ -306,8 +314,10 @@ impl Sides {
                 set_of(c.sources.iter().map(|(_, source)| &source.name).chain(&after.params));
             files.remove(&after.lock);
             let hosts = comparison.before.hosts.len();
-            comparison.causes = Trials { versions, deployed: old, common, files, hosts }
-                .causes(&edits.written, results)?;
+            let has_new_versions = edits.has_new_versions;
+            comparison.causes =
+                Trials { versions, deployed: old, common, files, hosts, has_new_versions }
+                    .causes(&edits.written, results)?;
         }
         Ok(edits.all)
     }
@@ -447,7 +457,10 @@ impl Sides {
             return Ok(Some(Pending::Built(empty_side(name).into())));
         }
         let mut compilation = match revision {
-            Some(revision) => compile_revision(revision, target, common)?,
+            Some(revision) => {
+                let sources = Site::new(target, common)?.sources_of_revision(revision)?;
+                compile_revision(revision, &sources, target, common)?
+            }
             None => {
                 let old = self.old.as_deref().map(Path::new).filter(|old| old.join(PLAN).is_file());
                 Site::new(target, common)?.compile_beside(old.unwrap_or(&target.out))?

@@ -8,6 +8,7 @@ pub(super) mod creation;
 pub(super) mod disks;
 mod gateways;
 pub(super) mod gitops;
+pub(super) mod gpu_driver;
 pub(super) mod gpu_values;
 pub(super) mod hand_over;
 pub(super) mod harmless;
@@ -216,7 +217,7 @@ const TABLES: [&[Fact]; 14] = [
     queues::FACTS,
     storage::FACTS,
     hosts::FACTS,
-    gpu_values::DRIVER_FACTS,
+    gpu_driver::FACTS,
     gpu_values::FACTS,
     operators::FACTS,
     network::FACTS,

@@ -33,7 +33,7 @@ pub const FACTS: &[Fact] = &[
     OF_HEALTH,
     OF_HEALTH.if_removed(),
     Fact::new(
-        &["ClusterPolicy", "DeviceConfig"],
+        &["DeviceConfig"],
         "spec.driver",
         Drain,
         "the driver can change only while the GPUs are idle",

@@ -8,7 +8,7 @@ use crate::k8s::manifests::tree::Tree as _;
 use crate::support::base::bundle_path::{Area, BundlePath};
 use crate::support::base::folder::Folder;
 use crate::support::base::version::Version;
-use crate::support::versions::{NETWORK_OPERATOR, REQUIRED_RELEASES};
+use crate::support::versions::{GPU_OPERATOR, NETWORK_OPERATOR, REQUIRED_RELEASES};
 
 /// These charts support upgrades by only one minor version. Sources: their upgrade guides.
 const STEPWISE: [&str; 3] = ["longhorn", "rook-ceph", "cilium"];
@@ -19,6 +19,19 @@ pub(super) struct Risk {
     pub field: &'static str,
     pub values: [String; 2],
     pub fact: &'static Fact,
+}
+
+impl Risk {
+    /// Whether the GPU Operator gets another minor version.
+    pub fn changes_driver_pods(&self) -> bool {
+        let [old, new] =
+            self.values.each_ref().map(|text| Version::parse(text).map(|it| series(&it)));
+        self.release == GPU_OPERATOR.name && self.field == "version" && old != new
+    }
+}
+
+fn series(version: &Version) -> (u32, u32) {
+    (version.major(), version.minor())
 }
 
 pub(super) fn risks(old: &Side, new: &Side, plan: &crate::compare::Plan) -> Vec<Risk> {
@@ -107,7 +120,6 @@ pub(super) fn version_risk(name: &str, old: &str, new: &str) -> Option<&'static 
 
 /// The versions of these charts are dates, so only a list tells which release is next.
 fn skips_release(name: &str, from: &Version, to: &Version) -> bool {
-    let series = |version: &Version| (version.major(), version.minor());
     let Some((_, all)) = REQUIRED_RELEASES.iter().find(|(chart, _)| *chart == name) else {
         return false;
     };

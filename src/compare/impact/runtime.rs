@@ -19,7 +19,7 @@ const PROGRAMS: [&str; 2] = ["containerd", "runc"];
 /// The programs that get a newer release. The playbook never goes back to an older one.
 pub(super) fn raised(old: &InstallPlan, new: &InstallPlan) -> Vec<Field> {
     // Plans before 0.13 name their releases only in the step that installs them.
-    let pairs = arguments(old, "services").zip(arguments(new, UPGRADE_RUNTIME));
+    let pairs = old.kubeadm_arguments("services").zip(new.kubeadm_arguments(UPGRADE_RUNTIME));
 
     let mut fields = Vec::new();
     for (program, (installed, wanted)) in PROGRAMS.into_iter().zip(pairs) {
@@ -30,11 +30,4 @@ pub(super) fn raised(old: &InstallPlan, new: &InstallPlan) -> Vec<Field> {
         }
     }
     fields
-}
-
-/// The arguments of a command of `aic-kubeadm`. There are none if the plan does not run it.
-fn arguments<'a>(plan: &'a InstallPlan, command: &str) -> std::str::SplitWhitespace<'a> {
-    let prefix = format!("aic-kubeadm {command} ");
-    let found = plan.steps.iter().find_map(|step| step.run.strip_prefix(&prefix));
-    found.unwrap_or_default().split_whitespace()
 }

@@ -12,6 +12,7 @@ pub(super) mod plan;
 pub(super) mod provenance;
 pub(crate) mod releases;
 pub(super) mod scripts;
+pub(super) mod versions;
 
 use crate::generate::lower::install::waits;
 use crate::generate::lower::kubernetes::node_selection::selector_file;

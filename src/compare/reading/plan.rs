@@ -40,6 +40,8 @@ pub struct Plan {
     /// Whether the bundle does not say how its fabrics are linked to the site.
     #[serde(skip)]
     pub(crate) lacks_uplinks: bool,
+    /// `None` in plans before 0.14.0.
+    pub(crate) versions: Option<BTreeMap<String, String>>,
     pub cluster: Cluster,
     pub hosts: Vec<Host>,
     pub pools: Vec<Pool>,

@@ -5,8 +5,8 @@ use super::stages::Stage;
 use super::{Action, Purpose, Rollout, Task, any_in, select};
 use crate::compare::differences::fields::{Field, Step};
 use crate::compare::differences::machines::{MIG_LABEL, MIG_LAYOUTS, repartitioned};
-use crate::compare::impact::gpu_values;
 use crate::compare::impact::hosts::MIG_SWITCHED;
+use crate::compare::impact::{gpu_driver, gpu_values};
 use crate::compare::reading::plan::Host;
 use crate::compare::{Change, ChangeKind, Impact};
 use crate::k8s::manifests::kinds;
@@ -21,13 +21,13 @@ pub(super) const NO_PARTITIONS: &str = "all-disabled";
 /// Whether only a restart of the driver pods applies the change.
 pub(super) fn restarts_driver(change: &Change) -> bool {
     let is_setting = |field: &Field| {
-        field.path.starts_with("spec.driver") && !field.path.starts_with("spec.driver.enabled")
+        gpu_driver::is_of_driver(field) && !field.path.starts_with("spec.driver.enabled")
     };
     let is_in_policy = change.is(kinds::CLUSTER_POLICY) && fields(change).iter().any(is_setting);
     let is_in_driver = change.is(kinds::NVIDIA_DRIVER) && !fields(change).is_empty();
     let is_in_module = change.file.ends_with("/kernel-module-params.yaml");
     let is_in_values =
-        change.file == gpu_values::FILE && fields(change).iter().any(gpu_values::is_of_driver);
+        change.file == gpu_values::FILE && fields(change).iter().any(gpu_driver::is_of_driver);
     change.impact == Impact::Drain && (is_in_policy || is_in_driver || is_in_module || is_in_values)
 }
 

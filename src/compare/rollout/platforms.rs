@@ -15,7 +15,7 @@ use crate::language::design::Line;
 use crate::support::base::bundle_path::PLAN;
 use crate::support::base::compact::{map_of, set_of};
 use crate::support::base::escape::shell_word;
-use crate::support::versions::{kubernetes_patch, minor};
+use crate::support::versions::{Pin, kubernetes_patch, minor};
 
 const NO_PROCEDURE: &str = "Changes without a known procedure";
 pub(super) const NOT_EXECUTED: &str =
@@ -82,8 +82,12 @@ impl Rollout<'_> {
 
     fn fill_upgrade(&self, template: &str, version: &str) -> String {
         let server = self.staying.iter().find(|host| self.after.is_server(host));
+        let pinned = self.after.versions.as_ref().and_then(|all| all.get(Pin::Kubernetes.name()));
         template
-            .replace("{version}", kubernetes_patch(version).trim_start_matches('v'))
+            .replace(
+                "{version}",
+                kubernetes_patch(pinned.map_or(version, |it| it)).trim_start_matches('v'),
+            )
             .replace("{minor}", &format!("1.{}", minor(version).unwrap_or_default()))
             .replace("{name}", &shell_word(&self.after.cluster.name))
             .replace("{address}", server.map_or("", |host| address(host)))

@@ -24,7 +24,7 @@ impl Design {
             return None;
         }
 
-        image.newer_driver(&pool.gpu.as_ref()?.driver)
+        image.newer_driver(&self.driver_version(pool, pool.gpu.as_ref()?))
     }
 
     /// Whether an image is expected to run in the pool. A card without a `product_label` can be a
@@ -32,8 +32,8 @@ impl Design {
     pub(crate) fn runs_image(&self, pool: &Pool, image: &str) -> bool {
         let image = Contents::of(image);
         let has_unknown_card = self.gpu_models(pool).iter().any(|gpu| gpu.product_label.is_empty());
-        let is_newer =
-            pool.gpu.as_ref().is_some_and(|gpu| image.newer_driver(&gpu.driver).is_some());
+        let driver = pool.gpu.as_ref().map(|gpu| self.driver_version(pool, gpu));
+        let is_newer = driver.is_some_and(|driver| image.newer_driver(&driver).is_some());
 
         self.unsupported_gpu(pool, &image).is_none()
             && self.missing_driver(pool, &image).is_none()

@@ -13,6 +13,7 @@ use rustc_hash::FxHashMap;
 use super::locked_flavors::LockedFlavors;
 use super::locked_jobs::LockedJobs;
 use super::locked_rails::LockedRails;
+use super::locked_versions::LockedVersions;
 use crate::support::base::Span;
 use crate::support::base::compact::{IntoMap as _, Order as _};
 
@@ -36,6 +37,9 @@ pub struct Lock {
     /// The forms of the Jobs' names. Its contents are private.
     #[doc(hidden)]
     pub jobs: LockedJobs,
+    /// The versions whose change drains a node. Its contents are private.
+    #[doc(hidden)]
+    pub versions: LockedVersions,
 }
 
 /// A version of `aic` without its patch number. Only a new minor version changes defaults.
@@ -207,6 +211,7 @@ pub static NO_LOCK: Lock = Lock {
     rails: LockedRails::NONE,
     flavors: LockedFlavors(BTreeMap::new()),
     jobs: LockedJobs(BTreeMap::new()),
+    versions: LockedVersions(BTreeMap::new()),
 };
 
 impl Lock {
@@ -216,10 +221,11 @@ impl Lock {
         Self { things: devices.into_map(), exists: true, ..Self::default() }
     }
 
-    /// Creates a lock with the same version, rails, flavors and jobs, and different devices.
+    /// Creates a lock that differs only in its devices.
     pub fn with(&self, devices: impl IntoIterator<Item = (String, LockedDevice)>) -> Self {
         let (rails, flavors, jobs) = (self.rails.clone(), self.flavors.clone(), self.jobs.clone());
-        Self { accepted: self.accepted, rails, flavors, jobs, ..Self::of(devices) }
+        let versions = self.versions.clone();
+        Self { accepted: self.accepted, rails, flavors, jobs, versions, ..Self::of(devices) }
     }
 
     /// The version whose defaults were last accepted.
@@ -260,6 +266,7 @@ impl Lock {
             rails: self.rails.clone(),
             flavors: self.flavors.clone(),
             jobs: self.jobs.clone(),
+            versions: self.versions.clone(),
             ..*self
         }
     }

@@ -184,7 +184,8 @@ shape! {
 shape! {
     PoolGpu = "gpu", "GPU settings of the pool. Optional for NVIDIA and AMD GPUs." {
         derived driver: Version =
-            "580 for NVIDIA (595 on Ubuntu 26.04, 610 for Rubin), 7.0 for AMD",
+            "580 for NVIDIA (595 on Ubuntu 26.04, 620 for Rubin), 7.0 for AMD; a locked \
+            pool keeps its driver",
             "Driver branch (`580`) or \
             version.";
         default allocation: Allocation = "device_plugin", "Mechanism that allocates GPUs to pods.";

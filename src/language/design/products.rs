@@ -214,6 +214,13 @@ impl Gpu {
         let generation = self.generation()?;
         MIN_BRANCHES.iter().find(|(first, _)| generation >= *first).map(|(_, branch)| *branch)
     }
+
+    /// The first branch that NVIDIA supports on this GPU. For Rubin, that is later than the first
+    /// one that runs. Source: the release notes of GPU Operator 26.7.3.
+    pub(crate) fn supported_nvidia_branch(&self) -> Option<u32> {
+        let is_rubin = self.generation()? == (10, 7);
+        if is_rubin { Some(620) } else { self.oldest_nvidia_branch() }
+    }
 }
 
 /// The minimum driver branch per compute capability, newest GPUs first. Source: the driver table

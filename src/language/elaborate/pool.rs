@@ -5,12 +5,6 @@ use crate::language::design::EFA_RESOURCE;
 use crate::language::design::define::{Shaped as _, Source as _};
 use crate::support::versions::Feature;
 
-/// The only driver branch that supports all GPUs from Pascal to Blackwell.
-const NVIDIA_DRIVER: u32 = 580;
-
-/// The last AMD driver whose version number matches ROCm's.
-const AMD_DRIVER: &str = "7.0";
-
 const RESERVED_CORES: i64 = 2;
 
 /// The default reservation takes at most a quarter of the smallest host. The static CPU manager
@@ -145,16 +139,13 @@ impl Builder<'_, '_> {
         let hosts: Vec<HostId> = r.ids("hosts").unwrap_or_default();
         let model = hosts.first().and_then(|host| design.hosts[*host].system.gpu_model());
 
-        // A newer operating system can lack an image of the usual branch, and a newer GPU can need
-        // a later one.
         let release = r.group("os").and_then(|os| Os::parse(&os.text("release")?));
-        let for_system = release.unwrap_or(design.cluster.os).oldest_nvidia_branch();
-        let models = hosts.iter().filter_map(|host| design.hosts[*host].system.gpu_model());
-        let for_gpus = models.filter_map(|gpu| gpu.oldest_nvidia_branch());
-        let nvidia = for_gpus.chain(for_system).fold(NVIDIA_DRIVER, u32::max).to_string();
+        let name = r.name();
+        let os = release.unwrap_or(design.cluster.os);
+        let nvidia = design.default_nvidia_branch(&name, &hosts, os).to_string();
         let driver = match model.and_then(|gpu| gpu.vendor()) {
             Some(GpuVendor::Nvidia) => Some(nvidia.as_str()),
-            Some(GpuVendor::Amd) => Some(AMD_DRIVER),
+            Some(GpuVendor::Amd) => Some(design.default_amd_driver(&name)),
             Some(GpuVendor::Intel) | None => None,
         };
         if driver.is_none()

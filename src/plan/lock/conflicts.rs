@@ -120,7 +120,9 @@ impl Merge<'_> {
 
         let base = self.base.and_then(|base| base.counterpart(line));
         let is_new = self.base.is_some() && base.is_none();
-        let is_gone = !is_new && !(self.is_declared)(line.subject());
+        // No declaration shows whether a version is in use. The next build drops an unused one.
+        let is_version = super::versions::is_entry(line.subject());
+        let is_gone = !is_new && !is_version && !(self.is_declared)(line.subject());
         let Some(other) = self.other.counterpart(line) else {
             return (!is_gone).then(|| line.text.to_string());
         };

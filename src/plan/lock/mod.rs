@@ -18,6 +18,7 @@ mod plan;
 mod rails;
 mod rename;
 mod text;
+pub(crate) mod versions;
 
 use std::sync::Arc;
 
@@ -93,6 +94,7 @@ pub fn merged(old: &Lock, new: &Lock) -> Lock {
         out.flavors = new.flavors.clone();
     }
     out.jobs.0.extend(new.jobs.0.clone());
+    out.versions.complete_from(&new.versions);
     out.exists = true;
     out.accepted = old.accepted.or(new.accepted);
     out

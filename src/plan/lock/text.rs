@@ -8,7 +8,7 @@ use compact_str::CompactString;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 
 use super::conflicts::{self, IsDeclared};
-use super::{Clash, clashes, flavors, jobs, merge_device, migrate, rails};
+use super::{Clash, clashes, flavors, jobs, merge_device, migrate, rails, versions};
 use crate::language::design::{Lock, LockFault, LockedDevice, Minor, Plug, Remedy};
 use crate::support::base::compact::IntoMap as _;
 use crate::support::base::names::in_numbers;
@@ -27,6 +27,7 @@ const PARALLEL_THRESHOLD: usize = 200;
 pub fn write(lock: &Lock) -> String {
     let mut out = header(lock.version());
     // These lines come first, so that a truncated file never lacks only them.
+    versions::write(&lock.versions, &mut out);
     rails::write(&lock.rails, &mut out);
     flavors::write(&lock.flavors, &mut out);
     jobs::write(&lock.jobs, &mut out);
@@ -152,6 +153,7 @@ pub(crate) fn read_lines(file: FileId, text: &str, is_declared: IsDeclared<'_>) 
             _ if line.starts_with("aic-lock ") => {
                 check_header(line, at, &mut lock);
             }
+            _ if versions::is_entry(line) => versions::read(line, at, &mut lock),
             _ if rails::is_entry(line) => rails::read(line, at, &mut lock),
             _ if flavors::is_entry(line) => flavors::read(line, at, &mut lock),
             _ if jobs::is_entry(line) => jobs::read(line, at, &mut lock),

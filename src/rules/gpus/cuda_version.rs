@@ -5,7 +5,6 @@ use crate::support::base::image::ImageRef;
 use crate::support::base::{Diagnostic, Report, Severity};
 
 use crate::support::versions::cuda::{Contents, Mismatch, Numbers, dotted, first_monthly_release};
-use crate::support::versions::driver;
 
 pub static RULE: Rule = Rule {
     code: "AIC0809",
@@ -156,7 +155,7 @@ fn old_driver(cx: &Context, program: &Program, image: &Contents) -> Option<Diagn
 
     let why = format!(
         "but driver {} in pool `{}` is too old for it",
-        driver(&pool.gpu.as_ref()?.driver),
+        cx.design.driver_version(pool, pool.gpu.as_ref()?),
         pool.name
     );
     Some(with_driver_fix(incompatible_image(program, image, why)?, pool, image.cuda?.0, needed))

@@ -1,10 +1,11 @@
 use crate::language::design::Component;
 use crate::language::design::PoolRole;
+use crate::language::design::pinned_versions::FIRST_NVIDIA_BRANCH;
 use crate::language::design::{GpuVendor, Pool, PoolGpu};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 use crate::support::base::version::Version;
 use crate::support::base::{Diagnostic, Report, Severity};
-use crate::support::versions::{driver, offered_drivers};
+use crate::support::versions::offered_drivers;
 
 pub static RULE: Rule = Rule {
     code: "AIC0804",
@@ -56,12 +57,13 @@ fn check_vendor(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
 fn no_driver(cx: &Context, pool: &Pool, gpu: &PoolGpu) -> Option<Diagnostic> {
     let is_nvidia = cx.design.gpu_vendor(pool) == Some(GpuVendor::Nvidia);
     let needs_image = !cx.design.cluster.host_gpu_driver;
-    (is_nvidia && needs_image && !is_known(&gpu.driver)).then(|| unknown_branch(pool, &gpu.driver))
+    // A lock file can have the full version of a branch that this release no longer lists.
+    let is_known = cx.design.driver_version(pool, gpu).contains('.');
+    (is_nvidia && needs_image && !is_known).then(|| unknown_branch(pool, &gpu.driver))
 }
 
-/// Only NVIDIA drivers have major versions of 400 and above.
 fn foreign_driver(cx: &Context, pool: &Pool, gpu: &PoolGpu) -> Option<Diagnostic> {
-    let is_nvidias = Version::parse(&gpu.driver)?.major() >= 400;
+    let is_nvidias = Version::parse(&gpu.driver)?.major() >= FIRST_NVIDIA_BRANCH;
     (is_nvidias && cx.design.gpu_vendor(pool).is_some_and(|vendor| vendor != GpuVendor::Nvidia))
         .then(|| {
             let message = format!(
@@ -72,11 +74,6 @@ fn foreign_driver(cx: &Context, pool: &Pool, gpu: &PoolGpu) -> Option<Diagnostic
                 .at(pool.at.field("gpu.driver"), "here")
                 .help("use a driver version from the GPU's vendor, such as `\"6.4\"` for AMD")
         })
-}
-
-/// Whether `version` is a full version or a known driver branch.
-fn is_known(version: &str) -> bool {
-    version.contains('.') || driver(version) != version
 }
 
 fn unknown_branch(pool: &Pool, branch: &str) -> Diagnostic {

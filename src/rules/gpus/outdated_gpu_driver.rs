@@ -1,8 +1,9 @@
+use crate::language::design::pinned_versions::LEGACY_BRANCH;
 use crate::language::design::{Gpu, GpuVendor, Pool, PoolGpu, Suggest as _};
 use crate::rules::{Check::Plain, Context, Coverage::*, Rule, manifests, report_all};
 use crate::support::base::version::Version;
 use crate::support::base::{Diagnostic, Report, Severity};
-use crate::support::versions::{DRIVERS, driver, offered_drivers};
+use crate::support::versions::{DRIVERS, offered_drivers};
 
 pub static RULE: Rule = Rule {
     code: "AIC0808",
@@ -14,9 +15,6 @@ pub static RULE: Rule = Rule {
     opposite: Yes,
     ..rule!("outdated-gpu-driver")
 };
-
-/// The last branch for Maxwell, Pascal and Volta. Source: docs.nvidia.com, "Data Center Drivers".
-const LEGACY_BRANCH: u32 = 580;
 
 const FOR_MIG: &str = "for MIG";
 
@@ -31,7 +29,8 @@ fn check_nvidia(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
         return None;
     }
 
-    let Some(version) = Version::parse(&driver(&gpu.driver)) else {
+    let driver = cx.design.driver_version(pool, gpu);
+    let Some(version) = Version::parse(&driver) else {
         return unreadable(pool, gpu);
     };
 
@@ -41,7 +40,7 @@ fn check_nvidia(cx: &Context, pool: &Pool) -> Option<Diagnostic> {
             return Some(too_new(pool, gpu, model));
         }
         if let Some((first, purpose)) = required_upgrade(&version, gpu, model) {
-            return Some(too_old(pool, gpu, model, &first, purpose));
+            return Some(too_old(pool, &driver, model, &first, purpose));
         }
     }
     None
@@ -80,8 +79,8 @@ fn required_upgrade(
     running.into_iter().chain(slicing).find(|(first, _)| version.is_before(first))
 }
 
-fn too_old(pool: &Pool, gpu: &PoolGpu, model: &Gpu, first: &str, purpose: &str) -> Diagnostic {
-    let (driver, name, branch) = (driver(&gpu.driver), &model.name, branch(first));
+fn too_old(pool: &Pool, driver: &str, model: &Gpu, first: &str, purpose: &str) -> Diagnostic {
+    let (name, branch) = (&model.name, branch(first));
     RULE.diagnostic(format!(
         "driver {driver} is too old for GPU `{name}`, which needs {first} or newer {purpose}"
     ))

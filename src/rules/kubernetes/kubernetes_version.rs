@@ -41,7 +41,7 @@ fn unreleased(cluster: &Cluster) -> Option<Diagnostic> {
     let is_unknown = cluster.sound
         && awaits_distributions(&cluster.kubernetes)
         && !cluster.supplier(Component::Kubernetes).is_owner()
-        && distribution != Distribution::Kubeadm
+        && !matches!(distribution, Distribution::Kubeadm | Distribution::Talos)
         && !distribution.has(Capability::OwnInstaller);
     if !is_unknown {
         return None;

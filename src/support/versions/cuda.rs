@@ -164,7 +164,7 @@ impl Contents {
     pub fn newer_driver(&self, driver: &str) -> Option<&'static str> {
         let (major, _) = self.cuda?;
         let (_, needed) = DRIVERS.iter().find(|(listed, _)| *listed == major)?;
-        Version::parse(&super::driver(driver))?.is_before(needed).then_some(*needed)
+        Version::parse(driver)?.is_before(needed).then_some(*needed)
     }
 
     pub fn mismatch(&self, capability: Numbers) -> Option<Mismatch> {

@@ -29,8 +29,8 @@ pub(crate) fn end_of_life(version: &str) -> Option<&'static str> {
     }
 }
 
-/// Whether only kubeadm is known to have this minor version. Source: the tags of k3s and RKE2,
-/// which are still release candidates.
+/// Whether only kubeadm and Talos are known to have this minor version. Sources: the tags of k3s
+/// and RKE2, which are still release candidates; Talos 1.15.0, `DefaultKubernetesVersion`.
 pub(crate) fn awaits_distributions(version: &str) -> bool {
     minor(version) == Some(38)
 }

@@ -7,14 +7,22 @@ pub(crate) mod cuda;
 mod derived;
 mod kubernetes;
 pub mod packages;
+mod pins;
 
 pub use kubernetes::*;
+pub use pins::Pin;
 
 /// Maps GPU driver branches to full versions. The 575 version comes from the CUDA 12.9.1 installer
 /// (cuda_12.9.1_575.57.08_linux.run), and the others from the life cycle policy of GPU
 /// Operator 26.7.
-pub const DRIVERS: &[(&str, &str)] =
-    &[("575", "575.57.08"), ("580", "580.196.11"), ("595", "595.112.13"), ("610", "610.57.04")];
+pub const DRIVERS: &[(&str, &str)] = &[
+    ("575", "575.57.08"),
+    ("580", "580.196.11"),
+    ("595", "595.112.13"),
+    ("610", "610.57.04"),
+    ("615", "615.71.10"),
+    ("620", "620.70.10"),
+];
 
 /// The branches that the pinned GPU Operator supports, with the versions of a new design.
 pub(crate) fn offered_drivers() -> impl Iterator<Item = (&'static str, &'static str)> {
@@ -247,7 +255,7 @@ charts! {
 }
 
 /// Images of the GPU and network stack: repository, image, version.
-pub type Image = (&'static str, &'static str, &'static str);
+pub type Image<'tag> = (&'static str, &'static str, &'tag str);
 
 #[allow(missing_docs, reason = "each constant is named after its component")]
 mod images {

@@ -80,7 +80,7 @@ fn commands_keep_the_blocks_until_they_are_replanned() {
     run("lock --defaults");
     run("build");
     let recorded = text();
-    assert!(recorded.starts_with("aic-lock 4 aic 0.14\nnetwork:rail[0] ippool=rail0 block=127 "));
+    assert!(recorded.contains("\nnetwork:rail[0] ippool=rail0 block=127 "));
 
     std::fs::remove_file(&lock).unwrap();
     assert!(aic(dir.path(), &["build"]).2.contains("Nothing was written"));

@@ -102,7 +102,9 @@ fn the_network_operator_passes_through_the_printed_release() {
 
 #[test]
 fn an_older_kernel_argument_goes_before_the_operator_takes_over() {
-    let (_, plan) = with_next_network_operator("0.7.0", "rke2").attempt("rollout build");
+    let project = with_next_network_operator("0.7.0", "rke2");
+    project.run("lock --update kubernetes", true);
+    let (_, plan) = project.attempt("rollout build");
 
     let steps = ["Remove the kernel argument", "SriovNetworkPoolConfig", "Upgrade Kubernetes"];
     assert!(steps.map(|step| plan.find(step).expect(step)).is_sorted(), "{plan}");

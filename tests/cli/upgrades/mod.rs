@@ -5,6 +5,7 @@ mod guard;
 mod locks;
 mod losses;
 mod released;
+mod versions;
 
 use std::process::Command;
 

@@ -59,7 +59,16 @@ fn upgrade(release: &str, name: &str) -> Vec<String> {
     let before = values();
 
     let build = format!("build --warn {}", MISTAKES.join(" --warn "));
-    let accepted = project.upgrade(&build);
+    let mut accepted = Vec::new();
+    // An old version may be too old for today's add-ons. The error names the command.
+    while let Some((_, rest)) =
+        project.attempt(&format!("{build} --check")).1.split_once("error[AIC1707]")
+    {
+        let command = rest.split_once("run `aic ").unwrap().1.split('`').next().unwrap();
+        project.run(command, true);
+        accepted.push(format!("after `aic {command}`"));
+    }
+    accepted.extend(project.upgrade(&build));
 
     // Routed rails have another kind of IP pool.
     let is_rerouted = accepted.iter().any(|loss| loss.starts_with("the forwarding of fabric"));
@@ -104,6 +113,8 @@ fn a_newer_patch_release_of_kubernetes_is_an_upgrade_step() {
             project.write("cluster.aic", &(project.read("cluster.aic") + step));
         }
 
+        assert!(!project.run("rollout build", true).contains("Upgrade Kubernetes"));
+        project.run("lock --update kubernetes", true);
         let rollout = project.run("rollout build", true);
         assert!(rollout.contains("Upgrade Kubernetes") && rollout.contains(command), "{rollout}");
 

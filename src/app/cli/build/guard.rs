@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use super::super::lock::Site;
+use super::super::lock::{Site, deployed_versions, lacks_versions};
 use crate::generate::bundle::backup::Backups;
 use crate::generate::bundle::saved::SavedBundle;
 use crate::generate::bundle::state::State;
@@ -77,7 +77,7 @@ impl Guard<'_> {
             return Ok(());
         }
         if self.is_all_locked() {
-            return Ok(());
+            return self.check_versions();
         }
 
         let found =
@@ -88,7 +88,33 @@ impl Guard<'_> {
                 not deployed, delete the bundle instead"
                 )
             })?;
-        self.refusal(&found).map_or(Ok(()), Err)
+        self.refusal(&found).map_or_else(|| self.check_versions(), Err)
+    }
+
+    /// Fails if a version changes only because its line in the lock file is lost.
+    fn check_versions(&self) -> Result<(), String> {
+        let design = &self.c.design;
+        // An older lock file has already got what its bundle shows.
+        if design.lock.version().is_older() || !lacks_versions(self.c) {
+            return Ok(());
+        }
+
+        let deployed = deployed_versions(self.dir);
+        let mut changes = Vec::new();
+        for pinned in design.pinned_versions() {
+            let is_intended = pinned.is_stated || design.lock.versions.get(&pinned.key).is_some();
+            let old = deployed.get(&pinned.key).filter(|old| *old != pinned.version);
+            if let Some(old) = old
+                && !is_intended
+            {
+                changes.push(format!("{} changes from {old} to {}", pinned.key, pinned.version));
+            }
+        }
+
+        if changes.is_empty() {
+            return Ok(());
+        }
+        Err(self.refusal_text("lacks entries for versions", &changes))
     }
 
     /// Whether the lock file has every value of the plan, so that no difference is an accident.
@@ -101,27 +127,30 @@ impl Guard<'_> {
     }
 
     fn refusal(&self, found: &Differences) -> Option<String> {
-        let (lock, path) = (&self.c.design.lock, &self.site.path);
-        let dir = self.dir.to_string_lossy();
-        let dir = shell_word(&dir);
-
         let effects = assignments(found);
         if effects.is_empty() {
             return None;
         }
-        let effects = effects.join("; ");
 
-        let state = match found.moves.first() {
-            _ if !lock.exists => "is missing".into(),
+        let gap = match found.moves.first() {
             Some(first) => format!("lacks entries for `{}`", first.path),
             None => "lacks entries for the rails".into(),
         };
-        Some(format!(
+        Some(self.refusal_text(&gap, &effects))
+    }
+
+    /// `gap` says what an existing lock file lacks.
+    fn refusal_text(&self, gap: &str, effects: &[String]) -> String {
+        let state = if self.c.design.lock.exists { gap } else { "is missing" };
+        let (path, effects) = (&self.site.path, effects.join("; "));
+        let dir = self.dir.to_string_lossy();
+        let dir = shell_word(&dir);
+        format!(
             "{dir} was built with a lock file, but {path} {state}: {effects}. Nothing was written. \
             Restore the lock file from Git, or run `{}`. If the cluster is not deployed, delete \
             {dir} instead",
             self.site.lock_command(&["--from", &self.dir.to_string_lossy()])
-        ))
+        )
     }
 
     /// Warns of the differences, and saves the previous bundle if this version cannot build it

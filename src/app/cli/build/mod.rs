@@ -376,6 +376,7 @@ fn stage_or_check(
     }
     if arguments.common.shows_status() {
         pending.lines.push(summary(compilation, dir, written, files.len()));
+        pending.lines.extend(lock::available_updates(&guard.site, compilation));
     }
     Ok(true)
 }

@@ -6,8 +6,10 @@ use super::ImpactAnalyzer;
 use crate::compare::differences::fields::{Field, Step};
 use crate::compare::differences::objects::kind_of;
 use crate::compare::differences::rail_policies;
-use crate::compare::impact::{self, gitops};
+use crate::compare::impact::{self, gitops, gpu_driver, gpu_values};
+use crate::compare::reading::versions::only_version;
 use crate::k8s::manifests::bundled::Object;
+use crate::language::design::locked_versions::PinKey;
 use crate::support::base::bundle_path::BundlePath;
 
 impl ImpactAnalyzer<'_> {
@@ -29,8 +31,43 @@ impl ImpactAnalyzer<'_> {
         !self.still_fits(&sides[1].value, field)
             && !self.names_default_class(&sides[1].value, field)
             && !is_inert(field)
-            && !is_unused_driver_setting(sides, field)
+            && !self.is_unused_driver_setting(sides, field)
+            && !self.states_chart_default(sides[1], field)
             && !gitops::is_delivery_setting(&sides[1].file, field)
+    }
+
+    /// Whether a layer's values start to state the version that its chart has installed by default.
+    fn states_chart_default(&self, values: &Object, field: &Field) -> bool {
+        let (None, Some(new)) = (&field.old, &field.new) else { return false };
+        if *values.file != *gpu_values::FILE {
+            return false;
+        }
+
+        let Some((pin, version)) = only_version(&field.path.pointer(), new) else { return false };
+        self.old.versions_with(self.before).get(&PinKey::for_cluster(pin)) == Some(version)
+    }
+
+    /// A ClusterPolicy describes a driver even if NVIDIADrivers or the hosts provide all drivers.
+    /// Only the chart of a layer creates that policy from its values.
+    fn is_unused_driver_setting(&self, sides: [&Object; 2], field: &Field) -> bool {
+        let is_in_values = *sides[1].file == *gpu_values::FILE;
+        let is_in_policy = kind_of(&sides[1].value) == "ClusterPolicy";
+        if !(is_in_values || is_in_policy) || !gpu_driver::is_of_driver(field) {
+            return false;
+        }
+        if is_in_values && !self.before.is_layer && !self.after.is_layer {
+            return true;
+        }
+
+        let drivers = sides.map(|side| match is_in_values {
+            true => &side.value["driver"],
+            false => &side.value["spec"]["driver"],
+        });
+        let both = |key: &str, value: bool| drivers.iter().all(|driver| driver[key] == value);
+
+        // The drivers of the pools also mount the host paths.
+        let is_per_pool = both("useNvidiaDriverCRD", true) && both("enabled", true);
+        is_per_pool && field.path.starts_with("spec.driver") || both("enabled", false)
     }
 
     fn selects_same_hosts(&self, sides: [&Object; 2]) -> bool {
@@ -68,17 +105,6 @@ impl ImpactAnalyzer<'_> {
         let new = field.new.as_ref().and_then(impact::amount);
         new.is_some_and(|new| self.before.used(queue, resource) <= new)
     }
-}
-
-/// A ClusterPolicy describes a driver even if NVIDIADrivers or the hosts provide all drivers.
-fn is_unused_driver_setting(sides: [&Object; 2], field: &Field) -> bool {
-    let both = |key: &str, value: bool| {
-        sides.iter().all(|side| side.value["spec"]["driver"][key] == value)
-    };
-    kind_of(&sides[1].value) == "ClusterPolicy"
-        && field.path.starts_with("spec.driver")
-        && (both("useNvidiaDriverCRD", true) && both("enabled", true)
-            || both("enabled", false) && field.path.starts_with("spec.driver.version"))
 }
 
 /// Whether a field only documents an object, or protects it from pruning.

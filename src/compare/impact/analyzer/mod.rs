@@ -22,8 +22,8 @@ use super::disks;
 use super::manifest_releases::Paths;
 use super::scope;
 use super::server_settings::ServerChanges;
-use super::{Fact, UNKNOWN, When, gitops, gpu_values, overrides, versions};
-use super::{host_networks, node_labels, runtime};
+use super::{Fact, UNKNOWN, When, gitops, gpu_driver, gpu_values, overrides, versions};
+use super::{host_networks, node_labels, release_risks, runtime};
 use crate::compare::differences::fields::{self, Field, Path, Step};
 use crate::compare::differences::files::{self, Difference, File};
 use crate::compare::differences::objects::{self, Document, kind_of};
@@ -124,11 +124,7 @@ pub(crate) fn changes(
     let with_new_disks = analyzer.disks();
     analyzer.allocators();
     analyzer.machines(&with_new_disks)?;
-    for crate::compare::impact::release_risks::Risk { release, field, values: [old, new], fact } in
-        crate::compare::impact::release_risks::risks(old, new, after)
-    {
-        analyzer.setting(Setting::Release(release), field, [&old, &new], fact);
-    }
+    analyzer.releases();
     analyzer.files(files::compare([old, new], [before, after])?);
 
     // A new cluster has nothing that could be disturbed. A bundle with an emptied index is not new.
@@ -339,6 +335,17 @@ impl ImpactAnalyzer<'_> {
         }
         for change in changes {
             change.notices.push(impact::notices::MIG_REBOOT);
+        }
+    }
+
+    fn releases(&mut self) {
+        for risk in release_risks::risks(self.old, self.new, self.after) {
+            let is_pending = risk.changes_driver_pods() && self.new.installs_driver();
+            let [old, new] = &risk.values;
+            self.setting(Setting::Release(risk.release), risk.field, [old, new], risk.fact);
+            if is_pending && let Some(change) = self.changes.last_mut() {
+                change.notices.push(gpu_driver::PENDING_RESTART);
+            }
         }
     }
 
@@ -646,7 +653,7 @@ impl ImpactAnalyzer<'_> {
             field.or(fields.first()).map_or_else(String::new, |field| field.path.pointer());
         let devices = match &*new.file {
             machines::MIG_LAYOUTS => machines::repartitioned(self.before, self.after),
-            gpu_values::FILE if !fields.iter().any(gpu_values::is_of_driver) => {
+            gpu_values::FILE if !fields.iter().any(gpu_driver::is_of_driver) => {
                 machines::repartitioned(self.before, self.after)
             }
             file => hosts_on_changed_ports(file, &fields).unwrap_or_default(),

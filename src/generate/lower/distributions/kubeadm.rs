@@ -20,7 +20,6 @@ use crate::generate::lower::provision::InstallPlan;
 use crate::language::design::{Cluster, Pool, PoolId, PoolRole};
 use crate::plan::nodes::NodeTaint;
 use crate::plan::nodes::resources::format_bytes;
-use crate::support::versions;
 
 /// The kubeadm distribution.
 pub struct Kubeadm;
@@ -158,7 +157,7 @@ fn cluster(files: &Files) -> ClusterConfiguration {
     let cluster = files.cluster();
     ClusterConfiguration {
         cluster_name: cluster.name.clone(),
-        kubernetes_version: versions::kubernetes_patch(&cluster.kubernetes),
+        kubernetes_version: files.c.design.kubernetes_release(),
         control_plane_endpoint: format!("{}:{API_PORT}", files.endpoint()),
         networking: networking(cluster),
         proxy: Proxy { disabled: cluster.replaces_kube_proxy() },

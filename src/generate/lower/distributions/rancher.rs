@@ -78,7 +78,7 @@ impl Rancher {
         let version = &c.design.cluster.kubernetes;
         let default = format!("{}{}", self.name, self.revision);
         let revision = version.split_once('+').map_or(&*default, |(_, revision)| revision);
-        format!("{}+{revision}", versions::kubernetes_patch(version))
+        format!("{}+{revision}", c.design.kubernetes_release())
     }
 
     /// Writes `hosts/` and `control-plane/`.

@@ -6,7 +6,6 @@ use crate::generate::lower::kubernetes::gpu::{ANY_TOPOLOGY, Modules};
 use crate::language::design::{Architecture, GpuVendor, Pool, Rdma, System};
 use crate::plan::nodes::resources::RailPort;
 use crate::support::base::version::Version;
-use crate::support::versions;
 
 /// Without this option, the kernel treats the memory of a Grace system's GPUs as its own. Source:
 /// NVIDIA/gpu-driver-container, ubuntu24.04/nvidia-driver.
@@ -43,7 +42,7 @@ impl HardwareNeeds {
             if Modules::of(&c.design, pool, gpu).any_topology {
                 needs.nvidia_options.push(ANY_TOPOLOGY);
             }
-            let driver = Version::parse(&versions::driver(&gpu.driver));
+            let driver = Version::parse(&c.design.driver_version(pool, gpu));
             if driver.is_some_and(|driver| !driver.is_before("580.65.06")) {
                 needs.nvidia_options.push(COHERENT_MEMORY);
             }

@@ -12,7 +12,7 @@ use crate::plan::addons::Release;
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::compact::set_of;
 use crate::support::base::image::{ImageRef, is_registry};
-use crate::support::versions::{self, Chart};
+use crate::support::versions::Chart;
 
 /// Maps each image to the declarations or charts that use it.
 pub type Images = BTreeMap<String, Vec<String>>;
@@ -105,12 +105,15 @@ fn is_pulled(c: &Compilation, release: &Release, image: &str, documents: &Images
 }
 
 /// The tags of etcd, pause and CoreDNS by Kubernetes release. They can change in a patch release.
+/// A row stays after its pin is raised, because lock files keep the release.
 /// Source: kubernetes/kubernetes, cmd/kubeadm/app/constants/constants.go.
-const KUBEADM_TAGS: [(&str, [&str; 3]); 7] = [
+const KUBEADM_TAGS: &[(&str, [&str; 3])] = &[
     ("v1.33.13", ["3.5.24-0", "3.10", "v1.12.0"]),
     ("v1.34.3", ["3.6.5-0", "3.10.1", "v1.12.1"]),
+    ("v1.34.9", ["3.6.5-0", "3.10.1", "v1.12.1"]),
     ("v1.34.13", ["3.6.5-0", "3.10.1", "v1.12.1"]),
     ("v1.35.12", ["3.6.6-0", "3.10.1", "v1.13.1"]),
+    ("v1.36.4", ["3.6.8-0", "3.10.2", "v1.14.2"]),
     ("v1.36.8", ["3.6.8-0", "3.10.2", "v1.14.2"]),
     ("v1.37.4", ["3.7.0-0", "3.10.2", "v1.14.6"]),
     ("v1.38.0", ["3.7.3-0", "3.10.2", "v1.15.0"]),
@@ -119,7 +122,7 @@ const KUBEADM_TAGS: [(&str, [&str; 3]); 7] = [
 /// The images of kubeadm. Empty for other distributions, and if the tags are not known.
 fn kubeadm_images(c: &Compilation) -> Vec<String> {
     let cluster = &c.design.cluster;
-    let release = versions::kubernetes_patch(&cluster.kubernetes);
+    let release = c.design.kubernetes_release();
     let is_kubeadm = cluster.distribution == Distribution::Kubeadm
         && cluster.supplier(Component::Kubernetes).is_bundle();
     let known = KUBEADM_TAGS.iter().find(|row| is_kubeadm && row.0 == release);
@@ -140,7 +143,7 @@ fn kubeadm_images(c: &Compilation) -> Vec<String> {
 /// What the list of [`pulled`] lacks, and how to find it.
 pub(crate) fn gaps(c: &Compilation) -> Vec<String> {
     let cluster = &c.design.cluster;
-    let kubernetes = versions::kubernetes_patch(&cluster.kubernetes);
+    let kubernetes = c.design.kubernetes_release();
     let has_nodes =
         cluster.supplier(Component::Kubernetes).is_bundle() && kubeadm_images(c).is_empty();
     let of_nodes = has_nodes.then(|| {
@@ -375,6 +378,7 @@ fn of_release(release: &Release) -> impl Iterator<Item = &'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::support::versions;
 
     #[test]
     fn the_table_has_the_images_of_every_pinned_chart() {

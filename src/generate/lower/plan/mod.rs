@@ -72,6 +72,8 @@ pub struct Plan<'a> {
     existing: Vec<design::Existing>,
     /// The stated extras, or else the default ones.
     extras: Vec<design::Extra>,
+    /// The versions that a lock file records, by their names in that file.
+    versions: BTreeMap<String, String>,
     #[serde(serialize_with = "hosts")]
     hosts: &'a Compilation,
     machines: Vec<machines::Machine>,
@@ -249,6 +251,11 @@ pub fn plan(c: &Compilation) -> Plan<'_> {
         layer: d.cluster.is_layer,
         existing: existing(&c.design.cluster),
         extras: c.design.cluster.allowed_extras(),
+        versions: d
+            .pinned_versions()
+            .into_iter()
+            .map(|it| (it.key.to_string(), it.version))
+            .into_map(),
         aic: crate::language::design::Minor::CURRENT.to_string(),
         single_points_of_failure: single_points(c),
         choices: super::choices_of(c),

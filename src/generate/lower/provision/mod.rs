@@ -90,6 +90,13 @@ pub(crate) struct InstallPlan {
 }
 
 impl InstallPlan {
+    /// The arguments of a command of `aic-kubeadm`. There are none if the plan does not run it.
+    pub(crate) fn kubeadm_arguments(&self, command: &str) -> std::str::SplitWhitespace<'_> {
+        let prefix = format!("aic-kubeadm {command} ");
+        let found = self.steps.iter().find_map(|step| step.run.strip_prefix(&prefix));
+        found.unwrap_or_default().split_whitespace()
+    }
+
     /// Adds the plan to the bundle, with everything that the bundle changes on the hosts.
     pub(super) fn write(mut self, effects: Vec<HostEffect>, artifacts: &mut Artifacts) -> Self {
         self.effects = effects;

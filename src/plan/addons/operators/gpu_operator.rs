@@ -133,6 +133,6 @@ fn values(c: &Context) -> Value {
         "clusterPolicy": { "deployCR": false }, "gpuCluster": { "deployCR": false },
         "nfd": { "enabled": false, "nodefeaturerules": false }, "psa": { "enabled": false },
         "operator": { "upgradeCRD": true, "tolerations": [control_plane_toleration()] },
-        "driver": { "manager": { "version": versions::DRIVER_MANAGER.2 } },
+        "driver": { "manager": { "version": c.design.driver_manager_image().2 } },
     })
 }

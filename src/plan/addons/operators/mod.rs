@@ -23,7 +23,7 @@ mod network_operator;
 mod node_autoscaler;
 mod node_feature_discovery;
 mod node_readiness;
-mod nvidia_dra_driver;
+pub(crate) mod nvidia_dra_driver;
 mod on_hosts;
 pub(crate) mod prometheus;
 mod rook;

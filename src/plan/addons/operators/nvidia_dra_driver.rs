@@ -5,7 +5,7 @@
 use serde_json::{Value, json};
 
 use super::{Existing, Operator, Wave, gpu_operator};
-use crate::language::design::{Allocation, Capability, GpuVendor, Pool, PoolId};
+use crate::language::design::{Allocation, Capability, Design, GpuVendor, Pool, PoolId};
 use crate::plan::addons::Context;
 use crate::plan::objects::kinds::agent_tolerations;
 use crate::plan::objects::kinds::pool_affinity;
@@ -46,11 +46,12 @@ pub const OPERATOR: Operator = Operator {
 
 /// The pools that allocate GPUs or NVLink domains through DRA.
 fn pools<'a>(c: &'a Context) -> impl Iterator<Item = (PoolId, &'a Pool)> {
-    let claimed = |pool: &Pool| claims_gpus(pool) || claims_domains(pool);
-    c.design
-        .pools
-        .with_ids()
-        .filter(move |(_, p)| claimed(p) && c.design.gpu_vendor(p) == Some(GpuVendor::Nvidia))
+    c.design.pools.with_ids().filter(|(_, pool)| runs_in(c.design, pool))
+}
+
+pub(crate) fn runs_in(design: &Design, pool: &Pool) -> bool {
+    (claims_gpus(pool) || claims_domains(pool))
+        && design.gpu_vendor(pool) == Some(GpuVendor::Nvidia)
 }
 
 fn claims_gpus(pool: &Pool) -> bool {

@@ -67,18 +67,28 @@ pub(crate) fn add_implied_rails(design: &mut Design) {
     Arc::make_mut(&mut design.lock).rails = rails;
 }
 
+/// Whether the text is that of a lock file from an older minor version.
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) fn is_older(text: &str) -> bool {
+    version_in(text).is_some_and(Minor::is_older)
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+fn version_in(text: &str) -> Option<Minor> {
+    super::text::version_of(text.lines().find(|line| line.starts_with("aic-lock "))?)
+}
+
 /// The text of an older lock file, with the entries that it lacks and that the deployed bundle
 /// shows. The design can have changed since, so the bundle is the better source.
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) fn completed(text: &str, bundle: &dyn Sources) -> Result<Option<String>, String> {
-    let header = text.lines().find(|line| line.starts_with("aic-lock "));
-    let Some(version) = header.and_then(super::text::version_of).filter(|it| it.is_older()) else {
-        return Ok(None);
-    };
-
+pub(crate) fn completed(
+    text: &str,
+    bundle: &dyn Sources,
+    deployed: &crate::language::design::locked_versions::LockedVersions,
+) -> Result<String, String> {
     let (rails, flavors) = super::bundle::pod_entries(bundle)?;
-    let mut added = String::new();
-    if omits_rails(version) && !text.lines().any(super::rails::is_entry) {
+    let mut added = super::versions::missing_lines(text, deployed);
+    if version_in(text).is_some_and(omits_rails) && !text.lines().any(super::rails::is_entry) {
         super::rails::write(&rails, &mut added);
     }
     if !text.lines().any(super::flavors::is_entry) {
@@ -86,7 +96,7 @@ pub(crate) fn completed(text: &str, bundle: &dyn Sources) -> Result<Option<Strin
     }
 
     // At the end, the entries move no line that a diagnostic can name.
-    Ok((!added.is_empty()).then(|| format!("{}\n{added}", text.trim_end())))
+    Ok(format!("{}\n{added}", text.trim_end()))
 }
 
 /// The ResourceFlavors of a bundle before version 0.10, in which each name listed its pools.

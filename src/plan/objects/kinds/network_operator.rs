@@ -104,7 +104,7 @@ parts! {
     IPoIBNetworkSpec { network_namespace: &'static str, master: String, ipam: String }
     HostDeviceNetworkSpec { network_namespace: &'static str, resource_name: String, ipam: String }
     Image {
-        repository: &'static str, image: &'static str, version: &'static str,
+        repository: &'static str, image: &'static str, version: String,
         image_pull_secrets: Vec<String>
     }
     IPPoolSpec {

@@ -93,7 +93,7 @@ parts! {
         enabled: Option<bool>,
         repository: Option<&'static str>,
         image: Option<&'static str>,
-        version: Option<&'static str>,
+        version: Option<String>,
         config: Option<OperandConfig>,
         env: Option<Vec<Variable>>,
         service_monitor: Option<ServiceMonitor>,
@@ -134,7 +134,7 @@ impl Operand {
         Self {
             repository: Some(image.0),
             image: Some(image.1),
-            version: Some(image.2),
+            version: Some(image.2.to_owned()),
             ..Default::default()
         }
     }

@@ -2,9 +2,15 @@ driver:
   # The images of the workloads were checked against this driver.
   version: "580.196.11"
   kernelModuleType: open
+  manager:
+    # Another version of this image reinstalls the driver.
+    version: v0.13.0
   # A driver upgrade deletes every GPU pod on the node, so start it by hand.
   upgradePolicy:
     autoUpgrade: false
+gdrcopy:
+  version: v2.6
+  enabled: true
 cdi:
   enabled: true
 toolkit:
@@ -15,5 +21,3 @@ toolkit:
     value: file
 migManager:
   enabled: false
-gdrcopy:
-  enabled: true

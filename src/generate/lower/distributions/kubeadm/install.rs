@@ -12,15 +12,14 @@ use crate::generate::lower::provision::{
 use crate::generate::lower::{Artifacts, hosts};
 use crate::language::design::effects;
 use crate::language::design::{Design, Family, GpuVendor, Kept, Pool, PoolRole};
-use crate::support::versions;
-use crate::support::versions::{CONTAINERD, RUNC};
 
 const KUBELET: &str = "/etc/kubernetes/aic/patches/kubeletconfiguration0+merge.yaml";
 const KUBECTL: &str = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const IS_JOINED: &str = "test -e /etc/kubernetes/kubelet.conf && ! test -e /var/lib/aic/joining";
 
 pub(super) fn plan(c: &Compilation, artifacts: &mut Artifacts) -> InstallPlan {
-    let release = versions::kubernetes_patch(&c.design.cluster.kubernetes);
+    let release = c.design.kubernetes_release();
+    let (containerd, runc) = (c.design.containerd_version(), c.design.runc_version());
     let mut builder = Builder::new(c, &["containerd"], artifacts);
     let plan = &mut builder.plan;
     plan.release.clone_from(&release);
@@ -35,7 +34,7 @@ pub(super) fn plan(c: &Compilation, artifacts: &mut Artifacts) -> InstallPlan {
     builder.pool_step(|pool| Some(services(&c.design, pool)));
     // Flatcar's image has its own containerd.
     if builder.plan.has_playbooks {
-        builder.step(upgrade_runtime());
+        builder.step(upgrade_runtime(containerd, runc));
     }
     builder.pool_step(|pool| toolkit_config(&c.design, pool));
     builder.control_plane("var-lib-etcd.mount");
@@ -50,11 +49,11 @@ pub(super) fn plan(c: &Compilation, artifacts: &mut Artifacts) -> InstallPlan {
             .during(Phase::Reset),
     );
 
-    for download in downloads(&release) {
+    for download in downloads(&release, containerd, runc) {
         builder.download(download);
     }
     let software = format!(
-        "kubeadm, kubelet and kubectl {release}, containerd {CONTAINERD} and runc {RUNC}, unless \
+        "kubeadm, kubelet and kubectl {release}, containerd {containerd} and runc {runc}, unless \
         they are preinstalled"
     );
     builder.finish(&software, "/var/lib/containerd")
@@ -65,7 +64,8 @@ fn services(design: &Design, pool: &Pool) -> Step {
     let relaxes_selinux =
         design.os_of(pool).family() == Family::Rhel && !design.keeps(pool, Kept::Selinux);
     let option = if relaxes_selinux { "" } else { " --keep-selinux" };
-    let run = format!("aic-kubeadm services {CONTAINERD} {RUNC}{option}");
+    let (containerd, runc) = (design.containerd_version(), design.runc_version());
+    let run = format!("aic-kubeadm services {containerd} {runc}{option}");
     let step = Step::new(effects::KUBERNETES, "services", "Set up containerd and the kubelet", run);
 
     if relaxes_selinux {
@@ -75,9 +75,9 @@ fn services(design: &Design, pool: &Pool) -> Step {
 }
 
 /// Preflight and `aic diff` read the releases from the command.
-fn upgrade_runtime() -> Step {
+fn upgrade_runtime(containerd: &str, runc: &str) -> Step {
     let title = "Upgrade the containerd and runc of an earlier bundle";
-    let run = format!("aic-kubeadm {UPGRADE_RUNTIME} {CONTAINERD} {RUNC}");
+    let run = format!("aic-kubeadm {UPGRADE_RUNTIME} {containerd} {runc}");
     Step::new(effects::KUBERNETES, UPGRADE_RUNTIME, title, run)
         .checked()
         .disrupts(Disruption::Drain)
@@ -93,7 +93,7 @@ fn toolkit_config(design: &Design, pool: &Pool) -> Option<Step> {
 }
 
 /// The locations that aic-kubeadm.sh downloads from.
-fn downloads(release: &str) -> [Download; 3] {
+fn downloads(release: &str, containerd: &str, runc: &str) -> [Download; 3] {
     [
         Download {
             program: "kubeadm",
@@ -105,13 +105,13 @@ fn downloads(release: &str) -> [Download; 3] {
             program: "containerd",
             variable: "AIC_CONTAINERD_URL",
             url: "https://github.com/containerd/containerd/releases/download".into(),
-            path: format!("/v{CONTAINERD}/containerd-static-{CONTAINERD}-linux-ARCH.tar.gz"),
+            path: format!("/v{containerd}/containerd-static-{containerd}-linux-ARCH.tar.gz"),
         },
         Download {
             program: "runc",
             variable: "AIC_RUNC_URL",
             url: "https://github.com/opencontainers/runc/releases/download".into(),
-            path: format!("/v{RUNC}/runc.ARCH"),
+            path: format!("/v{runc}/runc.ARCH"),
         },
     ]
 }

@@ -8,7 +8,6 @@ use super::super::pods::file_config_map;
 use super::{GpuPool, for_operator};
 use crate::language::design::{Architecture, Design, Pool, PoolGpu, System};
 use crate::support::base::version::Version;
-use crate::support::versions;
 
 /// The kernel module settings of a pool's driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,7 +92,7 @@ fn generation(system: &System) -> Option<(u32, u32)> {
 
 /// The driver branch, such as 580 for version 580.126.20.
 fn branch(gpu: &PoolGpu) -> Option<u32> {
-    Some(Version::parse(&versions::driver(&gpu.driver))?.major())
+    Some(Version::parse(&gpu.driver)?.major())
 }
 
 /// Generates parameters for the `nvidia` module if a pool needs them. The operator reads the

@@ -60,8 +60,11 @@ fn driver_pools<'p, 'a>(pools: &'p [GpuPool<'a>]) -> impl Iterator<Item = &'p Gp
 
 /// Whether pools need different drivers, which one ClusterPolicy cannot express.
 fn drivers_differ(design: &Design, pools: &[GpuPool]) -> bool {
-    let mut drivers = driver_pools(pools)
-        .map(|(_, pool, gpu)| (&gpu.driver, design.os_of(pool), Modules::of(design, pool, gpu)));
+    // Pools on one branch can be locked to different versions.
+    let mut drivers = driver_pools(pools).map(|(_, pool, gpu)| {
+        let version = design.driver_version(pool, gpu);
+        (&gpu.driver, version, design.os_of(pool), Modules::of(design, pool, gpu))
+    });
     let first = drivers.next();
     !design.cluster.host_gpu_driver && drivers.any(|driver| Some(driver) != first)
 }
@@ -92,18 +95,18 @@ fn driver_spec(input: &Input, (id, pool, gpu): &GpuPool) -> NVIDIADriverSpec {
         driver_type: "gpu",
         repository: "nvcr.io/nvidia",
         image: "driver",
-        version: versions::driver(&gpu.driver),
+        version: input.design().driver_version(pool, gpu),
         kernel_module_type: modules.kind(),
         env: non_empty(proxy::operator_env(input.design())),
         use_precompiled: false,
         kernel_module_config: modules.parameters(),
         rdma: modules.rdma(),
-        gdrcopy: if pool.rdma.is_some() && input.design().os_of(pool).has_driver_sidecars() {
-            Operand::on(versions::GDRCOPY)
+        gdrcopy: if input.design().wants_gdrcopy(pool) {
+            Operand::on(input.design().gdrcopy_image())
         } else {
             Operand::off()
         },
-        manager: Operand::always(versions::DRIVER_MANAGER),
+        manager: Operand::always(input.design().driver_manager_image()),
         node_selector: crate::plan::nodes::lasting_selector(input.design(), pool),
         tolerations: input.agent_tolerations(*id),
     }
@@ -116,7 +119,7 @@ fn explain_branch(document: Document, pointer: &str, driver: &str) -> Document {
     }
     document.because(
         pointer,
-        format!("The latest driver in branch {driver} known to this version of aic."),
+        format!("A driver of branch {driver}. A lock file keeps it until `aic lock --update`."),
     )
 }
 
@@ -183,17 +186,12 @@ impl<'a> Policy<'a> {
         pools_using(self.input, Allocation::DevicePlugin).next().is_some()
     }
 
-    /// Whether any storage backend uses GPUDirect Storage.
-    fn uses_gds(&self) -> bool {
-        self.input.design().storages.iter().any(|s| s.gds)
-    }
-
     fn uses_mig(&self) -> bool {
         Gpus::of_vendor(self.input.design(), GpuVendor::Nvidia).any(|gpus| gpus.mig().is_some())
     }
 
-    fn uses_rdma(&self) -> bool {
-        self.pools.iter().any(|(_, pool, _)| pool.rdma.is_some())
+    fn wants_gdrcopy(&self) -> bool {
+        self.pools.iter().any(|(_, pool, _)| self.input.design().wants_gdrcopy(pool))
     }
 
     fn passes_gpus(&self) -> bool {
@@ -212,6 +210,7 @@ impl<'a> Policy<'a> {
     }
 
     fn spec(&self) -> ClusterPolicySpec {
+        let design = self.input.design();
         ClusterPolicySpec {
             operator: self.operator(),
             daemonsets: self.daemonsets(),
@@ -222,8 +221,8 @@ impl<'a> Policy<'a> {
                 .then_some(HostPaths { driver_install_dir: "/usr/local" }),
             validator: self.validator(),
             driver: self.driver(),
-            gdrcopy: self.driver_sidecar(self.uses_rdma(), versions::GDRCOPY),
-            gds: self.driver_sidecar(self.uses_gds(), versions::GDS),
+            gdrcopy: self.driver_sidecar(self.wants_gdrcopy(), design.gdrcopy_image()),
+            gds: self.driver_sidecar(design.wants_gds(), design.gds_image()),
             toolkit: self.toolkit(),
             device_plugin: self.device_plugin(),
             gfd: Operand::on(versions::DEVICE_PLUGIN),
@@ -284,14 +283,14 @@ impl<'a> Policy<'a> {
             enabled: !self.host_driver,
             repository: "nvcr.io/nvidia",
             image: "driver",
-            version: versions::driver(&self.gpu.driver),
+            version: self.input.design().driver_version(self.first, self.gpu),
             kernel_module_type: self.modules.kind(),
             env: non_empty(proxy::operator_env(self.input.design())),
             use_precompiled: false,
             use_nvidia_driver_crd: self.per_pool_drivers,
             kernel_module_config: parameters,
             rdma: self.modules.rdma(),
-            manager: Operand::always(versions::DRIVER_MANAGER),
+            manager: Operand::always(self.input.design().driver_manager_image()),
             upgrade_policy: UpgradePolicy { auto_upgrade: false },
         }
     }
@@ -378,7 +377,7 @@ impl<'a> Policy<'a> {
         let passes = self.passes_gpus();
         ClusterPolicySpec {
             sandbox_workloads: passes.then_some(KATA),
-            vfio_manager: passes.then(vfio_manager),
+            vfio_manager: passes.then(|| vfio_manager(self.input.design())),
             kata_sandbox_device_plugin: passes.then(|| Operand::on(versions::PASSTHROUGH_PLUGIN)),
             cc_manager: self.is_confidential().then(cc_manager),
             ..Default::default()
@@ -430,7 +429,7 @@ impl<'a> Policy<'a> {
     }
 
     fn gds_comment(&self) -> &'static str {
-        if self.uses_gds() {
+        if self.input.design().wants_gds() {
             "A storage backend in the design uses GPUDirect Storage, which requires nvidia-fs."
         } else {
             "No storage backend in the design uses GPUDirect Storage."
@@ -513,11 +512,9 @@ const REBOOT_COMMENT: &str = "A virtual machine cannot reset an Ampere GPU, so t
 const KATA: SandboxWorkloads =
     SandboxWorkloads { enabled: true, default_workload: "container", mode: "kata" };
 
-fn vfio_manager() -> VfioManager {
-    VfioManager {
-        operand: Operand::on(versions::DRIVER_MANAGER),
-        driver_manager: Operand::always(versions::DRIVER_MANAGER),
-    }
+fn vfio_manager(design: &Design) -> VfioManager {
+    let image = design.driver_manager_image();
+    VfioManager { operand: Operand::on(image), driver_manager: Operand::always(image) }
 }
 
 fn cc_manager() -> CcManager {

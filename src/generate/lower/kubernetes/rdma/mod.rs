@@ -118,7 +118,7 @@ fn image(name: &'static str) -> Image {
     Image {
         repository: versions::NETWORK.0,
         image: name,
-        version: versions::NETWORK.2,
+        version: versions::NETWORK.2.to_owned(),
         image_pull_secrets: Vec::new(),
     }
 }

@@ -11,7 +11,6 @@ use super::super::super::object::Document;
 use super::{Files, Input, firmware, image, shared};
 use crate::language::design::devices::{Agent, Ports};
 use crate::language::design::{Capability, Design, Ipam, Pool, PoolId};
-use crate::support::versions;
 
 /// The GUID range that ib-kubernetes assigns to pod ports. It is locally administered, so it cannot
 /// conflict with adapter GUIDs.
@@ -84,7 +83,7 @@ fn spec(input: &Input, needs: &Needs) -> NicClusterPolicySpec {
     NicClusterPolicySpec {
         ib_kubernetes: needs.partitions.then(ib_kubernetes),
         nic_configuration_operator: needs.firmware.then(|| configuration_operator(design)),
-        ofed_driver: lacks_driver(design).then(driver),
+        ofed_driver: design.installs_nic_driver().then(|| driver(design)),
         nv_ipam: nv_ipam(design),
         secondary_network: secondary_network(design, needs.ipoib),
         ..placement(input)
@@ -126,23 +125,13 @@ fn nv_ipam(design: &Design) -> Option<NvIpam> {
     is_used.then(|| NvIpam { image: image("nvidia-k8s-ipam"), enable_webhook: false })
 }
 
-/// The AKS node image has no InfiniBand driver. Source: learn.microsoft.com/azure/aks, "Use RDMA
-/// over InfiniBand".
-fn lacks_driver(design: &Design) -> bool {
-    design.cluster.distribution.has(Capability::ImageWithoutRdma)
-}
-
-fn driver() -> Image {
-    Image {
-        repository: versions::DOCA_DRIVER.0,
-        image: versions::DOCA_DRIVER.1,
-        version: versions::DOCA_DRIVER.2,
-        image_pull_secrets: Vec::new(),
-    }
+fn driver(design: &Design) -> Image {
+    let (repository, image, version) = design.nic_driver_image();
+    Image { repository, image, version: version.to_owned(), image_pull_secrets: Vec::new() }
 }
 
 fn driver_reason(design: &Design) -> &'static str {
-    if lacks_driver(design) {
+    if design.installs_nic_driver() {
         "Gives pods access to InfiniBand. Installs secondary network support and the driver, which \
         the AKS node image lacks."
     } else {

@@ -5,7 +5,6 @@ use crate::generate::lower::distributions::talos::UNKNOWN_SERIAL;
 use crate::generate::lower::distributions::{control_plane_count, pools};
 use crate::generate::lower::hosts;
 use crate::language::design::Pool;
-use crate::support::versions;
 
 /// The configuration version that the patches target. Later releases still accept it. Their default
 /// output replaces some fields with documents and rejects patches to those fields
@@ -34,7 +33,7 @@ fn page_header(c: &Compilation) -> String {
         . ~/talos-setup && cd ~/talos-setup\n[ -e secrets.yaml ] || \
         talosctl gen secrets --output-file secrets.yaml\n",
         c.design.cluster.name,
-        versions::kubernetes_patch(&c.design.cluster.kubernetes),
+        c.design.kubernetes_release(),
     )
 }
 
@@ -91,7 +90,7 @@ fn control_plane_patches(c: &Compilation, pool: &Pool) -> String {
 }
 
 fn configuration(c: &Compilation, kind: &str, patches: &str, file: &str) -> String {
-    let kubernetes = versions::kubernetes_patch(&c.design.cluster.kubernetes);
+    let kubernetes = c.design.kubernetes_release();
     format!(
         "{} --talos-version {CONTRACT} --kubernetes-version {} --config-patch \
         @control-plane/cluster.yaml{patches} --install-image \

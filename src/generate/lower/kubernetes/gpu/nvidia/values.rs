@@ -1,5 +1,5 @@
 //! The ClusterPolicy of a layer, as values of the GPU Operator's chart. They have only what differs
-//! from the chart's defaults, and no images, so that they suit several versions of the chart.
+//! from the chart's defaults, and the versions whose change would drain the nodes.
 //!
 //! Source: NVIDIA/gpu-operator 25.10 to 26.7, deployments/gpu-operator.
 
@@ -108,6 +108,10 @@ impl Values {
         } else {
             self.copy("/driver/version");
             self.copy("/driver/kernelModuleType");
+            // Otherwise, a newer chart would change these images, and so reinstall the driver.
+            for operand in ["/driver/manager", "/gdrcopy", "/gds"] {
+                self.copy(&format!("{operand}/version"));
+            }
         }
         if policy.modules.peer_memory {
             self.copy("/driver/rdma");
@@ -133,6 +137,8 @@ impl Values {
         // With sandboxes, the chart would switch every GPU to confidential computing.
         if policy.passes_gpus() {
             self.set("/ccManager/enabled", policy.is_confidential().into());
+            self.copy("/vfioManager/version");
+            self.copy("/vfioManager/driverManager/version");
         }
         if policy.cluster().observability {
             self.copy("/dcgmExporter/serviceMonitor/enabled");
@@ -173,6 +179,7 @@ impl Values {
 fn explain(document: Document) -> Document {
     let comments = [
         ("/driver/version", "The images of the workloads were checked against this driver."),
+        ("/driver/manager/version", "Another version of this image reinstalls the driver."),
         (
             "/driver/upgradePolicy",
             "A driver upgrade deletes every GPU pod on the node, so start it by hand.",
