@@ -1,5 +1,6 @@
 //! The changes to add-ons that applying the bundle does not complete.
 
+use super::operation::{Operation, Target};
 use crate::compare::Plan;
 use crate::compare::reading::needs;
 use serde_json::{Value, json};
@@ -292,7 +293,7 @@ impl Rollout<'_> {
         let steps = &self.comparison.work.addon_steps;
         let mut task = Task::new("Hand over the number of replicas", &[]);
         if steps.passes_replicas {
-            task.run(format!("sh {}", replicas::PATH));
+            task.run(Operation::HandOverReplicas);
         }
 
         let Some(Provider { name, namespace }) = &steps.replaced_provider else { return task };
@@ -305,7 +306,7 @@ impl Rollout<'_> {
                 `{name}` if the controller keeps it, because it blocks the new autoscaler"
             ));
         } else {
-            task.actions.push(Action::owned("delete", [format!("release/{namespace}/{name}")]));
+            task.actions.push(Action::delete(Target::release(namespace, name)));
         }
         task
     }
@@ -315,10 +316,10 @@ impl Rollout<'_> {
         let text = "confirm that the clients trust the new CA, because the next commands reissue \
             the certificates";
         let trust = (!renewals.is_empty()).then(|| Action::instruction(text));
-        trust.into_iter().chain(renewals.into_iter().map(Action::Run))
+        trust.into_iter().chain(renewals.into_iter().map(Action::verbatim))
     }
 
     pub(super) fn addon_follow_ups(&self) -> impl Iterator<Item = Action> {
-        self.comparison.work.addon_steps.follow_ups.clone().into_iter().map(Action::Run)
+        self.comparison.work.addon_steps.follow_ups.clone().into_iter().map(Action::verbatim)
     }
 }

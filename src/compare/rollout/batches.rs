@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use super::operation::{NodeStep, Operation};
 use super::{Action, Event, Part, Rollout, Task, listed_names, names};
 use crate::compare::reading::plan::{Host, Workload};
 use crate::language::design::HostRole;
@@ -46,10 +47,10 @@ impl<'a> Rollout<'a> {
         for (batch, number) in all_batches.iter().zip(1..) {
             let range = super::markdown::host_range(&listed_names(batch));
             task.actions.push(Action::Batch(format!("{number} of {}: {range}", all_batches.len())));
-            task.actions.push(Action::operate("skip-down", batch));
+            task.actions.push(Action::on_nodes(NodeStep::SkipDown, batch));
             if let Some(wait) = wait(&jobs, batch) {
                 // A host can also fail during this long wait.
-                task.actions.extend([wait, Action::operate("skip-down", batch)]);
+                task.actions.extend([wait, Action::on_nodes(NodeStep::SkipDown, batch)]);
             }
             task.actions.extend(actions(batch));
             task.events.push(Event::Drain(listed_names(batch)));
@@ -75,10 +76,10 @@ impl<'a> Rollout<'a> {
     pub(super) fn guards(&self, hosts: &[&Host]) -> Vec<Action> {
         let mut guards = Vec::new();
         if hosts.iter().any(|host| self.is_member(host)) {
-            guards.push(Action::operate("etcd", hosts));
+            guards.push(Action::on_nodes(NodeStep::CheckEtcd, hosts));
         }
         if hosts.iter().any(|host| self.has_role(host, HostRole::Storage)) {
-            guards.push(Action::operate("storage", hosts));
+            guards.push(Action::on_nodes(NodeStep::CheckStorage, hosts));
         }
         guards
     }
@@ -180,5 +181,6 @@ fn longest_wait(jobs: &[Job], hosts: &[&Host]) -> Option<u64> {
 }
 
 fn wait(jobs: &[Job], hosts: &[&Host]) -> Option<Action> {
-    Some(Action::operate(&format!("checkpoints {}", longest_wait(jobs, hosts)?), hosts))
+    let seconds = longest_wait(jobs, hosts)?;
+    Some(Action::Run(Operation::AwaitCheckpoints { seconds, places: listed_names(hosts) }))
 }

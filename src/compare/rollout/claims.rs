@@ -2,6 +2,7 @@
 
 use super::effect::{Effect, Rank};
 use super::objects::{delete, is_renamed};
+use super::operation::{KubectlStep, NodeStep, Operation, Target};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, listed_names, names, select};
 use crate::compare::differences::allocators;
@@ -9,18 +10,13 @@ use crate::compare::reading::plan::Host;
 use crate::compare::{Change, Impact, Side};
 use crate::k8s::manifests::identity::ObjectId;
 use crate::k8s::manifests::{kinds, references};
-use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 use crate::support::versions::NVIDIA_DRA;
 
 /// A controller whose ResourceClaimTemplate changes under the same name.
 #[derive(Debug)]
 pub(crate) struct ClaimUser {
-    /// Its name for kubectl.
-    arguments: String,
-    /// Its name for `owned.sh`.
-    key: String,
-    can_restart: bool,
+    id: ObjectId,
 }
 
 impl ClaimUser {
@@ -49,24 +45,25 @@ impl ClaimUser {
     }
 
     fn new(object: &serde_json::Value) -> Option<Self> {
-        let (group, _) = object["apiVersion"].as_str()?.split_once('/')?;
-        let kind = object["kind"].as_str()?.to_lowercase();
-        let name = format!("{kind}.{group}/{}", object["metadata"]["name"].as_str()?);
-        let namespace = shell_word(object["metadata"]["namespace"].as_str()?);
+        let id =
+            ObjectId::of(object).filter(|id| !id.group.is_empty() && id.namespace.is_some())?;
+        Some(Self { id })
+    }
 
-        let arguments = format!("{} -n {namespace}", shell_word(&name));
-        let key = super::owners::key(&ObjectId::of(object)?);
-        Some(Self { arguments, key, can_restart: group == "apps" })
+    fn can_restart(&self) -> bool {
+        self.id.group == "apps"
     }
 
     /// The command before the new template is applied.
     pub(super) fn deletion(&self) -> Option<Action> {
-        (!self.can_restart).then(|| Action::owned("delete", [&self.key]))
+        (!self.can_restart()).then(|| Action::delete(Target::object(&self.id)))
     }
 
     /// The command after the new template is applied.
     pub(super) fn restart(&self) -> Option<Action> {
-        self.can_restart.then(|| Action::Run(format!("kubectl rollout restart {}", self.arguments)))
+        let resource = format!("{}.{}", self.id.kind.to_lowercase(), self.id.group);
+        let target = Target { resource, ..Target::object(&self.id) };
+        self.can_restart().then(|| Action::kubectl(KubectlStep::Restart(target)))
     }
 }
 
@@ -88,16 +85,17 @@ impl<'a> Rollout<'a> {
 
         let text = "These hosts run no GPU pod until the workloads are applied";
         task.effects.extend(Effect::of_hosts(Rank::Outage, text, listed_names(&hosts)));
-        task.actions.push(Action::operate("skip-down", &hosts));
+        task.actions.push(Action::on_nodes(NodeStep::SkipDown, &hosts));
         task.actions.extend(self.checkpoints(&hosts));
-        task.actions.push(Action::operate("release-gpus", &hosts));
+        task.actions.push(Action::on_nodes(NodeStep::StopGpuPods, &hosts));
 
         // Its release is uninstalled last, and until then both allocators would offer the GPUs.
         if let Some(namespace) = &self.comparison.work.addon_steps.removed_dra_driver {
-            let release = NVIDIA_DRA.name;
-            let release = format!("release/{namespace}/{release}");
-            let words = [&release, "daemonset", "--cascade=foreground"];
-            task.actions.push(Action::owned("delete-parts", words));
+            task.run(Operation::DeleteParts {
+                release: Target::release(namespace, NVIDIA_DRA.name),
+                resource: "daemonset".into(),
+                awaits_dependents: true,
+            });
         }
         task
     }
@@ -131,6 +129,6 @@ impl<'a> Rollout<'a> {
             let text = "delete the users' own jobs that still request GPUs in the old way for:";
             task.ask_for(text, listed_names(&hosts));
         }
-        task.actions.push(Action::operate("uncordon", &hosts));
+        task.actions.push(Action::on_nodes(NodeStep::Uncordon, &hosts));
     }
 }

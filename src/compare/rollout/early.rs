@@ -2,6 +2,7 @@
 //! name a new object needs.
 
 use super::objects::is_renamed;
+use super::operation::{Deletion, NodeStep, Operation, Target};
 use std::collections::BTreeSet;
 
 use serde_json::Value;
@@ -16,7 +17,6 @@ use crate::k8s::manifests::identity::ObjectId;
 use crate::language::design::Controller;
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::compact::{IntoSet as _, Order as _, set_of};
-use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
 const SRIOV: &str = "sriovnetwork.openshift.io";
@@ -155,9 +155,9 @@ impl<'a> Rollout<'a> {
         let hosts = [&reset[..], &converted].concat();
         if !hosts.is_empty() {
             task.impact = if reset.is_empty() { Impact::Drain } else { Impact::Reboot };
-            task.actions.push(Action::operate("skip-down", &hosts));
+            task.actions.push(Action::on_nodes(NodeStep::SkipDown, &hosts));
             task.actions.extend(self.checkpoints(&hosts));
-            task.actions.push(Action::operate("detach", &hosts));
+            task.actions.push(Action::on_nodes(NodeStep::DetachRails, &hosts));
 
             let (text, names) = ("Pods on the rails are deleted", super::listed_names(&hosts));
             task.effects.extend(Effect::of_hosts(Rank::LostProgress, text, names));
@@ -165,17 +165,18 @@ impl<'a> Rollout<'a> {
         task.actions.extend(changes.iter().copied().filter_map(delete));
 
         let mut of_sriov = changes.iter().copied().filter(|change| change.group() == SRIOV);
-        let namespace = of_sriov.find_map(Change::namespace).map(shell_word);
-        if let Some(namespace) = &namespace
+        let namespace = of_sriov.find_map(Change::namespace);
+        if let Some(namespace) = namespace
             && !reset.is_empty()
         {
             task.note("Only the SR-IOV operator can undo its host settings. It reboots the nodes.");
             task.drainer = Drainer::Operator;
             task.drains_each(&reset);
-            task.actions.push(Action::operate(&format!("no-functions {namespace}"), &reset));
+            task.actions
+                .push(Action::on_nodes(NodeStep::AwaitNoFunctions(namespace.into()), &reset));
         }
         if !hosts.is_empty() {
-            task.actions.push(Action::operate("uncordon", &hosts));
+            task.actions.push(Action::on_nodes(NodeStep::Uncordon, &hosts));
         }
 
         if let Some(namespace) = namespace
@@ -183,11 +184,14 @@ impl<'a> Rollout<'a> {
             && !self.changes(&[Stage::Operators]).is_empty()
         {
             // This object of the chart has a finalizer too.
-            let release = crate::support::versions::NETWORK_OPERATOR.name;
-            let release = format!("release/{namespace}/{release}");
-            task.run(format!(
-                "sh install/owned.sh delete-parts {release} sriovoperatorconfig.{SRIOV}"
-            ));
+            task.run(Operation::DeleteParts {
+                release: Target::release(
+                    namespace,
+                    crate::support::versions::NETWORK_OPERATOR.name,
+                ),
+                resource: format!("sriovoperatorconfig.{SRIOV}"),
+                awaits_dependents: false,
+            });
         }
         task
     }
@@ -228,14 +232,15 @@ impl<'a> Rollout<'a> {
     pub(super) fn free_names(&self) -> Vec<Action> {
         let mut actions = Vec::new();
         for change in self.displaced(Folder::Workloads) {
-            let Some(Action::Run(command)) = delete(change) else { continue };
+            let Some(deletion) = super::objects::deletion(change) else { continue };
             actions.extend(self.suspend_gitops());
             actions.push(Action::Note(format!(
                 "Outage: {} is deleted first, because its name is needed.",
                 change.deployed_name()
             )));
             actions.extend(self.last_checkpoint(change));
-            actions.push(Action::Run(command + " --cascade=foreground"));
+            let deletion = Deletion { awaits_dependents: true, ..deletion };
+            actions.push(Action::Run(Operation::Delete(deletion)));
         }
         actions.into_iter().map(Action::precondition).collect()
     }

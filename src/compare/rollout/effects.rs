@@ -37,8 +37,8 @@ impl Schedule {
             if task.events.iter().any(|event| matches!(event, Event::Leave(_))) {
                 schedule.first_leave.get_or_insert(index);
             }
-            for key in task.actions.iter().filter_map(Action::deleted) {
-                schedule.by_deletion.entry(key.to_owned()).or_insert(index);
+            for target in task.actions.iter().filter_map(Action::deleted) {
+                schedule.by_deletion.entry(target.to_string()).or_insert(index);
             }
         }
         schedule
@@ -46,7 +46,7 @@ impl Schedule {
 
     fn task_of(&self, change: &Change) -> Option<usize> {
         if let Some(deletion) = objects::delete(change)
-            && let Some(index) = self.by_deletion.get(deletion.deleted()?)
+            && let Some(index) = self.by_deletion.get(&deletion.deleted()?.to_string())
         {
             return Some(*index);
         }

@@ -69,9 +69,9 @@ fn upgrade(config: &Value, cluster: &str) -> Vec<Action> {
         |key: &str| config[key].as_array().into_iter().flatten().map(|entry| text(&entry["name"]));
 
     let mut actions =
-        vec![Action::Run(format!("eksctl upgrade cluster --config-file {FILE} --approve"))];
+        vec![Action::verbatim(format!("eksctl upgrade cluster --config-file {FILE} --approve"))];
     for name in names(GROUPS[0]) {
-        actions.push(Action::Run(format!(
+        actions.push(Action::verbatim(format!(
             "eksctl upgrade nodegroup {cluster} --name {name} --kubernetes-version {version}"
         )));
     }
@@ -145,7 +145,7 @@ impl EksSteps {
                 true => format!("{cluster} --disable-types all"),
                 false => format!("--config-file {FILE}"),
             };
-            steps.early.push(Action::Run(format!(
+            steps.early.push(Action::verbatim(format!(
                 "eksctl utils update-cluster-logging {options} --approve"
             )));
 
@@ -162,7 +162,7 @@ impl EksSteps {
     fn create(&mut self, kind: &str, before: &[Value], after: &[Value]) {
         self.is_complete &= before.iter().all(|old| after.contains(old));
         if after.iter().any(|new| before.iter().all(|old| old["name"] != new["name"])) {
-            self.early.push(Action::Run(format!("eksctl create {kind} --config-file {FILE}")));
+            self.early.push(Action::verbatim(format!("eksctl create {kind} --config-file {FILE}")));
         }
     }
 
@@ -170,7 +170,7 @@ impl EksSteps {
         for new in after {
             let name = text(&new["name"]);
             let Some(old) = before.iter().find(|old| old["name"] == new["name"]) else {
-                self.early.push(Action::Run(format!(
+                self.early.push(Action::verbatim(format!(
                     "eksctl create nodegroup --config-file {FILE} --include {name} \
                     --install-nvidia-plugin=false"
                 )));
@@ -186,7 +186,7 @@ impl EksSteps {
 
         for old in before.iter().filter(|old| after.iter().all(|new| new["name"] != old["name"])) {
             let name = text(&old["name"]);
-            self.late.push(Action::Run(format!(
+            self.late.push(Action::verbatim(format!(
                 "eksctl delete nodegroup {cluster} --name {name} --wait"
             )));
         }
@@ -229,7 +229,8 @@ impl EksSteps {
             if !taints.is_empty() {
                 let payload = json!({ key: taints }).to_string();
                 let command = format!("aws eks update-nodegroup-config {group}");
-                actions.push(Action::Run(format!("{command} --taints {}", shell_word(&payload))));
+                actions
+                    .push(Action::verbatim(format!("{command} --taints {}", shell_word(&payload))));
             }
         }
     }
@@ -238,7 +239,7 @@ impl EksSteps {
     fn describe(&mut self, cluster: &str, old: &Value, new: &Value) {
         let name = text(&new["name"]);
         if let Some(labels) = assignments(&old["labels"], &new["labels"]) {
-            self.early.push(Action::Run(format!(
+            self.early.push(Action::verbatim(format!(
                 "eksctl set labels {cluster} --nodegroup {name} --labels {labels}"
             )));
         }
@@ -286,13 +287,13 @@ impl EksSteps {
                 add `--nodes {max}`. EKS chooses the nodes that it ends"
             )));
         } else if size != old_size && size >= old_max || min == max && min > old_min {
-            self.early.push(Action::Run(format!("{command} --nodes {size} --wait")));
+            self.early.push(Action::verbatim(format!("{command} --nodes {size} --wait")));
         } else if min > old_min {
             self.early.push(Action::instruction(format!(
                 "run `{command}`. If the group has fewer than {min} nodes, add `--nodes {min}`"
             )));
         } else if (min, max) != (old_min, old_max) {
-            self.early.push(Action::Run(command));
+            self.early.push(Action::verbatim(command));
         } else if size != old_size {
             self.early.push(Action::instruction(format!(
                 "if no autoscaler resizes the group, run `{command} --nodes {size}`"

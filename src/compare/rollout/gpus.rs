@@ -1,5 +1,6 @@
 //! Repartitions GPUs and restarts their drivers.
 
+use super::operation::{KubectlStep, NodeStep, Operation, ReadyScope};
 use super::platforms::fields;
 use super::stages::Stage;
 use super::{Action, Purpose, Rollout, Task, any_in, select};
@@ -11,7 +12,6 @@ use crate::compare::reading::plan::Host;
 use crate::compare::{Change, ChangeKind, Impact};
 use crate::k8s::manifests::kinds;
 use crate::language::design::Capability;
-use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 use crate::support::base::names::count_of;
 
@@ -63,43 +63,27 @@ fn has_other_labels(host: &Host, changes: &[&Change]) -> bool {
 }
 
 /// Sets the layout of a node, and waits until the MIG manager reports a new success.
-fn relabel(name: &str, layout: Option<&str>) -> Vec<String> {
-    let mut commands = match layout.map(shell_word) {
-        Some(layout) => vec![format!(
-            "kubectl label node {name} --overwrite {MIG_LABEL}={layout} {MIG_LABEL}.state-"
-        )],
-        // The manager reads a changed layout of the same name only when it starts.
-        None => vec![
-            format!("kubectl label node {name} {MIG_LABEL}.state-"),
-            format!("sh install/operate.sh mig-manager {name}"),
-        ],
-    };
+fn relabel(host: &Host, layout: Option<&str>) -> Vec<Action> {
+    let step =
+        KubectlStep::SetMigLayout { host: host.name.clone(), layout: layout.map(Into::into) };
+    let mut actions = vec![Action::kubectl(step)];
 
-    commands.push(format!("sh install/operate.sh partitioned {name}"));
-    commands
+    // The manager reads a changed layout of the same name only when it starts.
+    if layout.is_none() {
+        actions.push(Action::on_nodes(NodeStep::RestartMigManager, &[host]));
+    }
+    actions.push(Action::on_nodes(NodeStep::AwaitPartitions, &[host]));
+    actions
 }
 
 /// Repartitions the nodes that match a selector, one at a time.
 pub(super) fn relabel_selected(
     selector: &str,
     layout: Option<&str>,
-    releases_gpus: bool,
+    stops_gpu_pods: bool,
 ) -> Action {
-    const NODE: &str = "\"$node\"";
-    let operate = |command: &str| format!("sh install/operate.sh {command} {NODE}");
-
-    let mut steps = vec![operate("skip-down")];
-    steps.extend(releases_gpus.then(|| operate("release-gpus")));
-    steps.push(operate("drain"));
-    steps.extend(relabel(NODE, layout));
-    steps.push(operate("uncordon"));
-
-    Action::Run(format!(
-        "(nodes=$(kubectl get nodes -l {} -o 'jsonpath={{.items[*].metadata.name}}') && \
-        for node in $nodes; do {} || exit; done)",
-        shell_word(selector),
-        steps.join(" && ")
-    ))
+    let (selector, layout) = (selector.to_owned(), layout.map(str::to_owned));
+    Action::Run(Operation::Repartition { selector, layout, stops_gpu_pods })
 }
 
 impl Rollout<'_> {
@@ -170,28 +154,27 @@ impl Rollout<'_> {
         }
 
         self.in_batches(&mut task, &hosts, |hosts| {
-            let mut commands = Vec::new();
+            let mut actions = Vec::new();
             for host in hosts {
-                commands.extend(relabel(&host.name, layout_of(host, &changes)));
+                actions.extend(relabel(host, layout_of(host, &changes)));
 
                 // With the old labels, pods could return and request GPUs that no longer exist.
                 if self.comparison.work.labels_nodes && has_other_labels(host, &changes) {
-                    commands.push(format!("sh kubernetes/nodes/apply.sh {}", host.name));
+                    actions.push(Action::Run(Operation::LabelNodes(Some(host.name.clone()))));
                 }
             }
-            let actions = commands.into_iter().map(Action::Run);
 
             // The old pods fit on fewer and fewer nodes, so their budget would block a drain.
             let mut all = vec![
                 Action::Note(
                     "Outage: pods that need a removed profile wait for their update.".into(),
                 ),
-                Action::operate("release-gpus", hosts),
+                Action::on_nodes(NodeStep::StopGpuPods, hosts),
             ];
             if hosts.iter().all(|host| !updated_pools.contains(&&host.pool)) {
                 all.clear();
             }
-            all.extend(self.drained(hosts, actions.collect()));
+            all.extend(self.drained(hosts, actions));
             all
         });
         task
@@ -219,14 +202,14 @@ impl Rollout<'_> {
         let changes = select(self.changes(&stages), restarts_driver);
         let mut task = Task::new("Restart the GPU driver", &changes);
         task.purpose = Purpose::Driver;
-        task.checks.push(self.ready(" --only infrastructure"));
+        task.checks.push(self.ready(ReadyScope::Infrastructure));
 
         // The design does not name the nodes of a cloud, so the script finds them.
         if self.after.cluster.has(Capability::Cloud)
             && !changes.is_empty()
             && self.comparison.installs_driver
         {
-            task.actions.push(Action::operate("driver", &[]));
+            task.actions.push(Action::on_nodes(NodeStep::RestartDriver, &[]));
         }
 
         let hosts = self.touched(changes);
@@ -237,7 +220,7 @@ impl Rollout<'_> {
     fn restart_driver(&self, hosts: &[&Host]) -> Vec<Action> {
         if self.comparison.installs_driver {
             let mut actions = self.guards(hosts);
-            actions.push(Action::operate("driver", hosts));
+            actions.push(Action::on_nodes(NodeStep::RestartDriver, hosts));
             return actions;
         }
         self.install_driver(hosts)
@@ -246,6 +229,9 @@ impl Rollout<'_> {
     fn install_driver(&self, hosts: &[&Host]) -> Vec<Action> {
         let text =
             format!("install the new driver on {}, and reboot", count_of(hosts.len(), "host"));
-        self.drained(hosts, vec![Action::instruction(text), Action::operate("rebooted", hosts)])
+        self.drained(
+            hosts,
+            vec![Action::instruction(text), Action::on_nodes(NodeStep::AwaitReboot, hosts)],
+        )
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::effect::{Effect, Rank};
+use super::operation::{NodeStep, Operation};
 use super::stages::{Stage, stops_pods};
 use super::{Action, HOSTS_PER_PLAY, Rollout, Task, names, select};
 use crate::compare::differences::subject::Setting;
@@ -12,7 +13,6 @@ use crate::generate::lower::provision::{self, Role, Step};
 use crate::language::design::Capability;
 use crate::support::base::bundle_path::{Area, KUBELET_DROP_IN};
 use crate::support::base::compact::{map_of, set_of};
-use crate::support::base::escape::shell_word;
 
 /// The value of Ansible's `--limit`.
 pub(super) fn limit(hosts: &[&Host]) -> String {
@@ -57,8 +57,9 @@ impl<'a> Rollout<'a> {
 
     /// Surrounds actions with the checks, the drain and the return to service.
     pub(super) fn drained(&self, hosts: &[&Host], actions: Vec<Action>) -> Vec<Action> {
-        let start = self.guards(hosts).into_iter().chain([Action::operate("drain", hosts)]);
-        start.chain(actions).chain([Action::operate("uncordon", hosts)]).collect()
+        let start =
+            self.guards(hosts).into_iter().chain([Action::on_nodes(NodeStep::Drain, hosts)]);
+        start.chain(actions).chain([Action::on_nodes(NodeStep::Uncordon, hosts)]).collect()
     }
 
     /// A member in maintenance can be off.
@@ -66,7 +67,7 @@ impl<'a> Rollout<'a> {
         if self.after.cluster.has(Capability::Cloud) || !self.servers_in_maintenance().is_empty() {
             return None;
         }
-        Some(Action::operate("etcd", &[]))
+        Some(Action::on_nodes(NodeStep::CheckEtcd, &[]))
     }
 
     pub(super) fn servers_in_maintenance(&self) -> Vec<&'a Host> {
@@ -270,7 +271,7 @@ impl<'a> Rollout<'a> {
                 let reboot = self.for_host(self.after.cluster.profile().reboot, host);
                 actions.extend(reboot.into_iter().map(|action| unless_left_out(host, action)));
             }
-            actions.push(Action::operate("rebooted", hosts));
+            actions.push(Action::on_nodes(NodeStep::AwaitReboot, hosts));
         }
         self.drained(hosts, actions)
     }
@@ -322,9 +323,9 @@ fn list_files_of_layer(task: &mut Task, changes: &[&Change]) {
     }
 }
 
-/// A platform's own command does not know that `operate.sh skip-down` has left a host out.
-fn unless_left_out(host: &Host, action: Action) -> Action {
-    let Action::Run(command) = action else { return action };
-    let name = shell_word(&host.name);
-    Action::Run(format!("grep -qsFx {name} \"${{AIC_LEFT_OUT:-}}\" || {command}"))
+fn unless_left_out(host: &Host, mut action: Action) -> Action {
+    if let Action::Run(Operation::OnHost { unless_left_out, .. }) = &mut action {
+        *unless_left_out = Some(host.name.clone());
+    }
+    action
 }

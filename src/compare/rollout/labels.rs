@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Action;
 use super::gpus::{NO_PARTITIONS, relabel_selected};
+use super::operation::{KubectlStep, NodeChoice};
 use crate::compare::differences::machines::MIG_LABEL;
 use crate::compare::impact::hosts::{MIG_SWITCHED, UNLABELLED};
 use crate::compare::{Change, ChangeKind, Comparison, Side};
 use crate::support::base::compact::set_of;
-use crate::support::base::escape::shell_word;
 
 #[derive(Debug, Default)]
 pub(crate) struct LabelSteps {
@@ -67,7 +67,7 @@ impl LabelSteps {
                     if keys.contains(MIG_LABEL) {
                         self.actions.push(relabel_selected(&leaving, Some(NO_PARTITIONS), false));
                     }
-                    self.remove(&format!("-l {}", shell_word(&leaving)), &keys);
+                    self.remove(NodeChoice::Selected(leaving), &keys);
                 }
 
                 let host = comparison.after.hosts.iter().find(|host| host.pool == pool);
@@ -86,24 +86,24 @@ impl LabelSteps {
                     keys.retain(|key| host.labels.get(key).is_none());
 
                     let nodes = match selector {
-                        Some(selector) => format!("-l {}", shell_word(selector)),
-                        None => {
-                            format!("--field-selector metadata.name={}", shell_word(&host.name))
-                        }
+                        Some(selector) => NodeChoice::Selected(selector.clone()),
+                        None => NodeChoice::Named(host.name.clone()),
                     };
-                    self.remove(&nodes, &keys);
+                    self.remove(nodes, &keys);
                 }
             }
         }
     }
 
-    fn remove(&mut self, nodes: &str, keys: &BTreeSet<String>) {
+    fn remove(&mut self, nodes: NodeChoice, keys: &BTreeSet<String>) {
         // The step that removes the partitions has set that label, and it must stay.
-        let keys = keys.iter().filter(|key| *key != MIG_LABEL);
-        let words = Vec::from_iter(keys.map(|key| shell_word(&format!("{key}-")).to_string()));
+        let keys = Vec::from_iter(keys.iter().filter(|key| *key != MIG_LABEL).cloned());
+        if keys.is_empty() {
+            return;
+        }
 
-        let command = Action::Run(format!("kubectl label nodes {nodes} {}", words.join(" ")));
-        if !words.is_empty() && !self.actions.contains(&command) {
+        let command = Action::kubectl(KubectlStep::RemoveLabels { nodes, keys });
+        if !self.actions.contains(&command) {
             self.actions.push(command);
         }
     }

@@ -1,10 +1,10 @@
 //! The changes that Longhorn does not take from its StorageClass or from node labels.
 
+use super::operation::{NodeStep, StorageStep};
 use super::{Action, Rollout, Stage, Task, names};
 use crate::compare::{Change, ChangeKind, Impact};
 use crate::k8s::manifests::kinds;
 use crate::language::design::HostRole;
-use crate::support::base::escape::shell_word;
 
 /// Source: longhorn.io/docs, "Uninstall Longhorn".
 pub(super) const ALLOW_UNINSTALL: &str = "when no volume is needed any more, set Longhorn's \
@@ -38,7 +38,7 @@ impl Rollout<'_> {
 
         let mut task = Task::of_hosts("Let Longhorn use the hosts", Impact::None, &hosts);
         if !hosts.is_empty() {
-            task.actions.push(Action::operate("longhorn-admit", &hosts));
+            task.actions.push(Action::on_nodes(NodeStep::AdmitToLonghorn, &hosts));
         }
         task
     }
@@ -60,7 +60,7 @@ impl Rollout<'_> {
         }
 
         task.ask("stop all pods that use Longhorn volumes, including Prometheus");
-        task.run(
+        task.run_verbatim(
             "kubectl -n longhorn-system wait settings.longhorn.io/taint-toleration \
             --for=jsonpath='{.status.applied}'=true --timeout=70m",
         );
@@ -76,10 +76,10 @@ impl Rollout<'_> {
             else {
                 continue;
             };
-            let class = shell_word(&class.name);
+            let class = &class.name;
             if count > old {
-                task.actions
-                    .push(Action::operate(&format!("longhorn-replicas {class} {count}"), &[]));
+                let class = class.clone();
+                task.actions.push(Action::storage(StorageStep::RaiseReplicas { class, count }));
                 continue;
             }
 

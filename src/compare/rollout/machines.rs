@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::effect::{Effect, Rank};
+use super::operation::{NodeStep, ReadyScope};
 use super::platforms::fields;
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
@@ -101,7 +102,7 @@ impl<'a> Rollout<'a> {
                 actions.extend(self.has_playbooks().then(|| self.configure(hosts, "")));
             }
 
-            actions.push(Action::operate("rebooted", hosts));
+            actions.push(Action::on_nodes(NodeStep::AwaitReboot, hosts));
             self.drained(hosts, actions)
         });
         task
@@ -116,7 +117,7 @@ impl<'a> Rollout<'a> {
         };
         let hosts = self.touched(changes);
         if !hosts.is_empty() {
-            task.actions.push(self.ready(" --only infrastructure"));
+            task.actions.push(self.ready(ReadyScope::Infrastructure));
             let text = match self.after.allows(Extra::Acceptance) {
                 true => {
                     "collect evidence as acceptance/README.md describes, and run `aic verify` for:"

@@ -38,7 +38,7 @@ fn render(steps: &[Step], title: &str, introduction: &str) -> String {
         return out + "\nNo action is required.\n";
     }
     let _ = writeln!(out, "\n{introduction}");
-    if steps.iter().flat_map(|step| &step.commands).any(|line| line.starts_with("(cd ansible")) {
+    if steps.iter().any(|step| step.uses_ansible) {
         let _ = writeln!(out, "\n{ANSIBLE}");
     }
 
@@ -51,13 +51,10 @@ fn section(step: &Step, number: usize) -> String {
     if step.title == losses::TITLE {
         return out + &format!("```text\n{}\n```\n", step.commands.join("\n"));
     }
-    let mut commands = Vec::new();
-    for line in &step.commands {
-        match line.strip_prefix("# ").and_then(|note| note.strip_prefix(EFFECT)) {
-            Some(effect) => out += &format!("**{}**\n\n", prose(effect)),
-            None => commands.push(line.as_str()),
-        }
+    for effect in &step.effects {
+        out += &format!("**{}**\n\n", prose(&effect.replace(char::is_control, " ")));
     }
+    let commands = &step.commands[step.effects.len()..];
 
     // The lists of Kustomize are files, and never reach the cluster.
     let mut changes = step.changes.clone();

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use super::effect::{Effect, Rank};
 use super::hosts::limit;
+use super::operation::{KubectlStep, NodeStep, Operation, ReadyScope};
 use super::stages::Stage;
 use super::{Action, Event, HOSTS_PER_PLAY, Rollout, Task, any_in, listed_names, names, select};
 use crate::compare::reading::plan::{Host, Plan};
@@ -36,19 +37,16 @@ fn size_of_pool(plan: &Plan, other: &Plan, name: &str) -> usize {
     same.map_or(0, |pool| pool.hosts)
 }
 
-fn operate_by_hand(command: &str, Host { name, pool, .. }: &Host) -> Action {
-    Action::instruction(format!(
-        "run `sh install/operate.sh {command} NODE` for the node of pool {pool} that the design \
-        calls {name}"
-    ))
-}
-
 impl<'a> Rollout<'a> {
+    fn on_unnamed_node(&self, step: NodeStep, Host { name, pool, .. }: &Host) -> Action {
+        let command = super::commands::on_nodes(&step);
+        Action::instruction(format!(
+            "run `{command} NODE` for the node of pool {pool} that the design calls {name}"
+        ))
+    }
+
     pub(super) fn label_nodes(&self) -> Option<Action> {
-        self.comparison
-            .work
-            .labels_nodes
-            .then(|| Action::Run("sh kubernetes/nodes/apply.sh".into()))
+        self.comparison.work.labels_nodes.then_some(Action::Run(Operation::LabelNodes(None)))
     }
 
     /// Grows or shrinks the pools whose nodes only the owner of the cluster can add and name.
@@ -83,7 +81,7 @@ impl<'a> Rollout<'a> {
 
         if task.has_work() && direction.is_gt() {
             task.actions.extend(self.label_nodes());
-            task.checks.push(self.run_ready(" --only devices"));
+            task.checks.push(self.run_ready(ReadyScope::Devices));
         }
         task
     }
@@ -151,20 +149,20 @@ impl<'a> Rollout<'a> {
         for host in hosts {
             task.events.push(Event::Leave(host.name.clone()));
             if self.is_unnamed(host) {
-                task.actions.push(operate_by_hand("drain", host));
+                task.actions.push(self.on_unnamed_node(NodeStep::Drain, host));
                 continue;
             }
 
             off.push(host);
             task.actions.push(Action::Batch(host.name.clone()));
             task.actions.extend(self.guards(&off));
-            task.actions.push(Action::operate("cordon", &[host]));
+            task.actions.push(Action::on_nodes(NodeStep::Cordon, &[host]));
             if let Some(wait) = self.checkpoints(&[host]) {
                 // The answers of the guards can change during this long wait.
                 task.actions.push(wait);
                 task.actions.extend(self.guards(&off));
             }
-            task.actions.push(Action::operate("drain", &[host]));
+            task.actions.push(Action::on_nodes(NodeStep::Drain, &[host]));
         }
 
         task.note("The hosts can now be switched off.");
@@ -177,7 +175,7 @@ impl<'a> Rollout<'a> {
         task.events.push(Event::Join(listed_names(&hosts)));
         for host in hosts {
             if self.is_unnamed(host) {
-                task.actions.push(operate_by_hand("uncordon", host));
+                task.actions.push(self.on_unnamed_node(NodeStep::Uncordon, host));
                 continue;
             }
 
@@ -189,13 +187,13 @@ impl<'a> Rollout<'a> {
                 task.actions.push(Action::playbook(&format!("upgrade.yml --limit {name}")));
                 task.actions.push(self.configure(&[host], ""));
             }
-            task.run(format!("kubectl wait --for=condition=Ready node/{name} --timeout=30m"));
+            task.run(Operation::Kubectl(KubectlStep::AwaitNode(name.clone())));
             if self.comparison.installs_driver && self.after.gpus(host) > 0 {
-                task.actions.push(Action::operate("old-driver", &[host]));
+                task.actions.push(Action::on_nodes(NodeStep::RestartDriverIfOld, &[host]));
             }
 
-            task.actions.push(Action::operate("uncordon", &[host]));
-            task.run(format!("kubectl uncordon {name}"));
+            task.actions.push(Action::on_nodes(NodeStep::Uncordon, &[host]));
+            task.run(Operation::Kubectl(KubectlStep::ReturnNode(name.clone())));
         }
         task
     }
@@ -265,7 +263,7 @@ impl<'a> Rollout<'a> {
 
             gone.insert(&*old.name);
             task.events.extend([Event::Leave(old.name.clone()), Event::Join(listed_names(&[new]))]);
-            task.actions.push(Action::operate("fence", &[old]));
+            task.actions.push(Action::on_nodes(NodeStep::Fence, &[old]));
             task.actions.extend(self.remove(old, &self.old_servers(&gone)));
             task.actions.extend(self.work_on(&work, &[old]));
             if self.renamed.get(&*old.name) == Some(&&*new.name) {
@@ -294,7 +292,7 @@ impl<'a> Rollout<'a> {
         let leaving_servers = select(self.removed(), |host| self.before.is_server(host));
         if added.iter().any(|host| self.after.is_server(host)) && !leaving_servers.is_empty() {
             task.note("etcd accepts a new member only while all other members are healthy.");
-            task.actions.push(Action::operate("drop-members", &leaving_servers));
+            task.actions.push(Action::on_nodes(NodeStep::DropEtcdMembers, &leaving_servers));
         }
 
         if added.iter().any(|host| self.after.is_server(host)) {
@@ -329,7 +327,7 @@ impl<'a> Rollout<'a> {
         let others = set_of(changes.iter().filter(|change| !is_of_api(change)).map(|at| &at.file));
         for change in changes.iter().filter(|change| is_of_api(change)) {
             if keeps_servers && !self.has_gitops() && !others.contains(&change.file) {
-                task.actions.push(Action::owned("apply", [&change.file]));
+                task.actions.push(Action::apply(&change.file));
                 continue;
             }
 
@@ -343,12 +341,12 @@ impl<'a> Rollout<'a> {
         let procedure = self.after.cluster.profile().join;
         if !procedure.is_empty() && hosts.iter().all(|host| !self.after.is_server(host)) {
             let actions = hosts.iter().flat_map(|host| self.for_host(procedure, host));
-            return actions.chain([Action::operate("uncordon", hosts)]).collect();
+            return actions.chain([Action::on_nodes(NodeStep::Uncordon, hosts)]).collect();
         }
         if !self.has_playbooks() {
             let join =
                 format!("install {listed} and join the cluster in the same way as the other nodes");
-            return vec![Action::instruction(join), Action::operate("uncordon", hosts)];
+            return vec![Action::instruction(join), Action::on_nodes(NodeStep::Uncordon, hosts)];
         }
 
         let prepare = format!(
@@ -421,7 +419,7 @@ impl<'a> Rollout<'a> {
             listed_names(&hosts),
         ));
         for host in hosts {
-            task.actions.push(Action::operate("evacuate", &[host]));
+            task.actions.push(Action::on_nodes(NodeStep::Evacuate, &[host]));
             self.release_osds(&mut task, &host.name);
         }
         task
@@ -438,7 +436,7 @@ impl<'a> Rollout<'a> {
             return actions;
         }
 
-        actions.push(Action::operate("leave", &[host]));
+        actions.push(Action::on_nodes(NodeStep::Leave, &[host]));
         let profile = self.before.cluster.profile();
         if self.before.is_server(host)
             && let Some(procedure) = profile.remove_member
@@ -446,7 +444,7 @@ impl<'a> Rollout<'a> {
             actions.extend(self.for_host(procedure, host));
         }
         actions.extend(self.for_host(profile.reset, host));
-        actions.push(Action::operate("forget", &[host]));
+        actions.push(Action::on_nodes(NodeStep::Forget, &[host]));
         actions
     }
 }

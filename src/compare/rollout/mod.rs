@@ -12,6 +12,7 @@ mod breakouts;
 mod by_hand;
 mod cables;
 mod claims;
+mod commands;
 mod early;
 pub(super) mod effect;
 mod effects;
@@ -29,6 +30,7 @@ mod members;
 mod network;
 mod nmstate;
 mod objects;
+mod operation;
 mod order;
 mod owners;
 mod platforms;
@@ -75,8 +77,8 @@ use super::rollout::effect::Effect;
 use super::{Change, Comparison};
 use crate::language::design::Capability;
 use crate::support::base::compact::{IntoSet as _, set_of};
-use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
+use operation::{Deletion, KubectlStep, NodeStep, Operation, StorageStep, Target};
 use play::Event;
 use stages::Stage;
 
@@ -97,6 +99,11 @@ pub struct Step {
     pub check: Vec<String>,
     /// The rollback instruction.
     pub back: String,
+    /// What the step does to the cluster. `commands` starts with the same sentences as comments.
+    #[serde(skip)]
+    effects: Vec<String>,
+    #[serde(skip)]
+    uses_ansible: bool,
 }
 
 /// A batch of hosts to update.
@@ -115,8 +122,7 @@ pub struct Part {
 /// One line of a task.
 #[derive(Clone, Debug, PartialEq)]
 enum Action {
-    /// A shell command. It can be repeated after an interruption.
-    Run(String),
+    Run(Operation),
     /// Work that a person must finish first, and the items that it applies to.
     Do(String, Vec<String>),
     /// Work for a person that a script does not wait for, because a later command fails safely
@@ -160,21 +166,47 @@ impl Action {
         Self::instruction(format!("push the bundle, and {wait}"))
     }
 
-    /// Calls a command of `install/operate.sh`.
-    fn operate(command: &str, hosts: &[&Host]) -> Self {
-        let names = hosts.iter().map(|host| format!(" {}", shell_word(&host.name)));
-        Self::Run(format!("sh install/operate.sh {command}{}", String::from_iter(names)))
+    fn on_nodes(step: NodeStep, hosts: &[&Host]) -> Self {
+        Self::Run(Operation::OnNodes(step, listed_names(hosts)))
     }
 
     fn playbook(arguments: &str) -> Self {
-        Self::Run(format!("(cd ansible && ansible-playbook {arguments})"))
+        Self::Run(Operation::Playbook(arguments.into()))
+    }
+
+    fn apply(unit: &str) -> Self {
+        Self::Run(Operation::Apply { unit: unit.into(), forces: false })
+    }
+
+    fn delete(target: Target) -> Self {
+        Self::Run(Operation::Delete(Deletion::new(target)))
+    }
+
+    fn kubectl(step: KubectlStep) -> Self {
+        Self::Run(Operation::Kubectl(step))
+    }
+
+    fn storage(step: StorageStep) -> Self {
+        Self::Run(Operation::Storage(step))
+    }
+
+    fn verbatim(command: impl Into<String>) -> Self {
+        Self::Run(Operation::Verbatim(command.into()))
+    }
+
+    fn operation(&self) -> Option<&Operation> {
+        match self {
+            Self::Precondition(action) => action.operation(),
+            Self::Run(operation) => Some(operation),
+            _ => None,
+        }
     }
 
     /// The lines of a shell script, in which only commands have an effect.
     fn lines(&self) -> Vec<String> {
         let comment = |text: &str| format!("# {}", text.replace(char::is_control, " "));
         match self {
-            Self::Run(command) => vec![command.clone()],
+            Self::Run(operation) => vec![commands::command(operation)],
             Self::Do(text, items) | Self::Remind(text, items) | Self::Stop(text, items) => {
                 let label = if matches!(self, Self::Stop(..)) { "Stop here" } else { "By hand" };
                 let items = items.iter().map(|item| comment(&format!("  {item}")));
@@ -219,6 +251,8 @@ struct Task {
     events: Vec<Event>,
     drainer: Drainer,
     effects: Vec<Effect>,
+    /// The sentences of the effects, after they have become the first actions.
+    announcements: Vec<String>,
     back: &'static str,
 }
 
@@ -248,6 +282,7 @@ impl Task {
             parts: Vec::new(),
             actions: Vec::new(),
             effects: Vec::new(),
+            announcements: Vec::new(),
             checks: Vec::new(),
             events: Vec::new(),
             drainer: Drainer::Rollout,
@@ -255,8 +290,12 @@ impl Task {
         }
     }
 
-    fn run(&mut self, command: impl Into<String>) {
-        self.actions.push(Action::Run(command.into()));
+    fn run(&mut self, operation: Operation) {
+        self.actions.push(Action::Run(operation));
+    }
+
+    fn run_verbatim(&mut self, command: impl Into<String>) {
+        self.actions.push(Action::verbatim(command));
     }
 
     fn note(&mut self, text: impl Into<String>) {
@@ -295,6 +334,12 @@ impl Task {
 
     fn has_work(&self) -> bool {
         self.actions.iter().any(|action| !matches!(action, Action::Note(_)))
+    }
+
+    fn uses_ansible(&self) -> bool {
+        let mut operations = self.actions.iter().filter_map(Action::operation);
+        operations
+            .any(|it| matches!(it, Operation::Playbook(_) | Operation::RemoveKernelArgument { .. }))
     }
 
     fn stops(&self) -> bool {
@@ -447,6 +492,8 @@ pub fn steps(comparison: &Comparison) -> Vec<Step> {
     let step = |task: Task| Step {
         commands: lines(&task.actions),
         check: lines(&task.checks),
+        uses_ansible: task.uses_ansible(),
+        effects: task.announcements,
         title: task.title,
         impact: task.impact,
         changes: task.changes,

@@ -88,7 +88,7 @@ impl Rollout<'_> {
         let least = overlay.new.as_ref().and_then(Value::as_u64).map(|mtu| mtu + 100);
         let network = json!({ "from": overlay.old, "to": overlay.new });
         let mtu = json!({ "network": network, "machine": { "to": machine.or(least) } });
-        task.run(patch(json!({ "migration": { "mtu": mtu } })));
+        task.run_verbatim(patch(json!({ "migration": { "mtu": mtu } })));
         task.ask(WAIT_FOR_POOLS);
 
         if machine.is_some() {
@@ -97,7 +97,7 @@ impl Rollout<'_> {
         }
 
         let settings = json!({ "ovnKubernetesConfig": { "mtu": overlay.new } });
-        task.run(patch(json!({ "migration": null, "defaultNetwork": settings })));
+        task.run_verbatim(patch(json!({ "migration": null, "defaultNetwork": settings })));
         task.ask(WAIT_FOR_POOLS);
     }
 
@@ -130,12 +130,14 @@ impl Rollout<'_> {
             // A policy that is created again has no status from an earlier rollout, and its
             // deletion leaves the host as it is.
             let name = shell_word(&name);
-            task.run(format!("oc delete nncp {name} --ignore-not-found"));
-            task.run(format!(
+            task.run_verbatim(format!("oc delete nncp {name} --ignore-not-found"));
+            task.run_verbatim(format!(
                 "printf '%s\\n' {} | oc create -f -",
                 shell_word(&policy.to_string())
             ));
-            task.run(format!("oc wait nncp {name} --for=condition=Available --timeout=5m"));
+            task.run_verbatim(format!(
+                "oc wait nncp {name} --for=condition=Available --timeout=5m"
+            ));
         }
     }
 }

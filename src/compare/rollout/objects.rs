@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::claims::ClaimUser;
 use super::gpus::restarts_driver;
+use super::operation::{Deletion, KubectlStep, Operation, ReadyScope, Target};
 use crate::compare::{Change, ChangeKind, Impact};
 
 use crate::compare::impact::storage::RETAINED;
@@ -18,20 +19,21 @@ use super::{
 use crate::k8s::manifests::kinds;
 use crate::support::base::bundle_path::{Area, PLAN};
 use crate::support::base::compact::{map_of, set_of};
-use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
 const NOTE_VOLUMES: &str = "copy the data, or note the PersistentVolume that keeps it, for:";
 const SAVE_DATA: &str = "copy the data that you want to keep, because it can be deleted with:";
 
-/// The command that deletes an object if this design owns it. Other documents are only files.
-pub(super) fn delete(change: &Change) -> Option<Action> {
+/// The deletion of an object, if this design owns it. Other documents are only files.
+pub(super) fn deletion(change: &Change) -> Option<Deletion> {
     if change.is_released {
         return None;
     }
+    Some(Deletion::new(Target::object(change.deployed_id()?)))
+}
 
-    let id = change.deployed_id()?;
-    Some(Action::owned("delete", [super::owners::key(id)]))
+pub(super) fn delete(change: &Change) -> Option<Action> {
+    deletion(change).map(|deletion| Action::Run(Operation::Delete(deletion)))
 }
 
 pub(super) fn is_renamed(change: &Change) -> bool {
@@ -73,10 +75,9 @@ impl<'a> Rollout<'a> {
     pub(super) fn apply(&self, directory: &str) -> Action {
         match self.comparison.controller {
             "none" => {
-                let has_ceph = directory == "kubernetes/storage" && self.after.ceph().is_some();
-                let options =
-                    crate::plan::objects::owners::options_for_folder(Folder::Storage, has_ceph);
-                Action::Run(format!("sh install/owned.sh apply {directory}{options}"))
+                let is_storage = directory == "kubernetes/storage";
+                let forces = is_storage && self.forces(Folder::Storage);
+                Action::Run(Operation::Apply { unit: directory.into(), forces })
             }
             name => Action::instruction(format!(
                 "push {directory}, and wait until {name} has applied it"
@@ -84,25 +85,27 @@ impl<'a> Rollout<'a> {
         }
     }
 
+    fn forces(&self, folder: Folder) -> bool {
+        let has_ceph = self.after.ceph().is_some();
+        !crate::plan::objects::owners::options_for_folder(folder, has_ceph).is_empty()
+    }
+
     pub(super) fn has_maintenance(&self) -> bool {
         self.after.hosts.iter().any(|host| host.maintenance)
     }
 
     /// A DaemonSet is never ready while one of its hosts is off.
-    pub(super) fn ready(&self, options: &str) -> Action {
+    pub(super) fn ready(&self, scope: ReadyScope) -> Action {
         if self.has_maintenance() {
             return Action::Note(
                 "add-ons and gateways are not checked, because hosts are in maintenance".into(),
             );
         }
-        self.run_ready(options)
+        self.run_ready(scope)
     }
 
-    pub(super) fn run_ready(&self, options: &str) -> Action {
-        Action::Run(format!(
-            "sh install/ready.sh --changed '{}'{options}",
-            self.with_changed_devices().join(" ")
-        ))
+    pub(super) fn run_ready(&self, scope: ReadyScope) -> Action {
+        Action::Run(Operation::AwaitReady { changed: self.with_changed_devices(), scope })
     }
 
     /// The hosts whose devices the rollout can change. `pool/NAME` stands for all hosts of a pool.
@@ -201,9 +204,9 @@ impl<'a> Rollout<'a> {
             && self.hosts_with_new_allocator().is_empty()
             && !changes.iter().copied().any(restarts_driver)
         {
-            task.checks.push(self.ready(" --only infrastructure"));
+            task.checks.push(self.ready(ReadyScope::Infrastructure));
             if self.has_maintenance() {
-                task.checks.push(self.run_ready(" --only devices"));
+                task.checks.push(self.run_ready(ReadyScope::Devices));
             }
         }
 
@@ -261,7 +264,7 @@ impl<'a> Rollout<'a> {
 
     fn apply_infrastructure(&self, task: &mut Task, changes: &[&Change]) {
         if changes.iter().any(|change| change.path().is_under(Area::ControlPlane)) {
-            task.actions.push(Action::owned("apply", ["control-plane/flowcontrol.yaml"]));
+            task.actions.push(Action::apply("control-plane/flowcontrol.yaml"));
         }
 
         if self.has_gitops() {
@@ -278,14 +281,14 @@ impl<'a> Rollout<'a> {
                     && matches!(change.what, ChangeKind::Fields { renamed_from: None, .. })
             });
             for file in set_of(quotas.iter().map(|change| &change.file)) {
-                task.actions.push(Action::owned("apply", [file]));
+                task.actions.push(Action::apply(file));
             }
         }
 
         // Without a GitOps controller, a new chart version shows only as a change of its release.
         if changes.iter().any(|change| change.path().is_under(Area::Install) || change.file == PLAN)
         {
-            task.run("sh install/install.sh --yes --no-workloads --no-wait");
+            task.run(Operation::InstallCharts);
             return;
         }
 
@@ -296,11 +299,8 @@ impl<'a> Rollout<'a> {
             match folder {
                 Folder::Nodes => task.actions.extend(self.label_nodes()),
                 _ => {
-                    let options = crate::plan::objects::owners::options_for_folder(
-                        folder,
-                        self.after.ceph().is_some(),
-                    );
-                    task.run(format!("sh install/owned.sh apply kubernetes/{folder}{options}"));
+                    let unit = format!("kubernetes/{folder}");
+                    task.run(Operation::Apply { unit, forces: self.forces(folder) });
                 }
             }
         }
@@ -359,10 +359,10 @@ impl<'a> Rollout<'a> {
             task.checks.extend(services::await_pods(&changes));
         }
         if has_gateways {
-            task.checks.push(self.ready(""));
+            task.checks.push(self.ready(ReadyScope::Everything));
         }
         if self.has_maintenance() {
-            task.checks.push(self.run_ready(" --only devices"));
+            task.checks.push(self.run_ready(ReadyScope::Devices));
         }
         task
     }
@@ -372,11 +372,11 @@ impl<'a> Rollout<'a> {
         let has_new_basis = !self.changes(&[Stage::Objects, Stage::Operators]).is_empty();
         let has_workloads = !directories(&self.changes(&[Stage::Workloads])).is_empty();
         (has_new_basis && has_workloads && !self.has_gitops())
-            .then(|| Action::Run(self.plan_command()))
+            .then(|| Action::Run(Operation::CheckOwners(self.owner_check())))
     }
 
     pub(super) fn apply_workloads(&self, changes: &[&Change]) -> Vec<Action> {
-        directories(changes).into_iter().map(|path| self.apply(&shell_word(path))).collect()
+        directories(changes).into_iter().map(|path| self.apply(path)).collect()
     }
 
     /// Waits for the next checkpoint of a job that a change deletes.
@@ -386,8 +386,9 @@ impl<'a> Rollout<'a> {
         };
         let job = self.before.workloads.iter().filter(is_own).find(|w| w.checkpoint.is_some())?;
         let pods = format!("{}/{}-", job.namespace.as_deref()?, job.name);
-        let command = format!("checkpoints {} {}", batches::seconds(job)?, shell_word(&pods));
-        (change.impact == Impact::JobRestart).then(|| Action::operate(&command, &[]).precondition())
+        let wait =
+            Operation::AwaitCheckpoints { seconds: batches::seconds(job)?, places: vec![pods] };
+        (change.impact == Impact::JobRestart).then(|| Action::Run(wait).precondition())
     }
 }
 
@@ -399,10 +400,8 @@ fn restart_device_plugin(change: &Change) -> Option<Action> {
         return None;
     }
 
-    let namespace = shell_word(change.namespace()?);
-    Some(Action::Run(format!(
-        "kubectl rollout restart -n {namespace} daemonset/nvidia-device-plugin-daemonset"
-    )))
+    let namespace = change.namespace()?.to_owned();
+    Some(Action::kubectl(KubectlStep::RestartDevicePlugin { namespace }))
 }
 
 pub(super) fn is_recreated(change: &Change) -> bool {

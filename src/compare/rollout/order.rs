@@ -3,6 +3,7 @@
 use super::Purpose;
 use super::effect;
 use super::markdown::EFFECT;
+use super::operation::NodeStep;
 use super::play::Outcome;
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
@@ -152,7 +153,7 @@ impl Rollout<'_> {
 
         let mut task =
             Task::of_hosts("Release the pods of hosts that are down", Impact::None, &hosts);
-        task.actions.extend(hosts.iter().map(|host| Action::operate("fence", &[host])));
+        task.actions.extend(hosts.iter().map(|host| Action::on_nodes(NodeStep::Fence, &[host])));
         task
     }
 
@@ -245,9 +246,9 @@ impl Rollout<'_> {
 
         for task in &mut tasks {
             let effects = effect::merged(std::mem::take(&mut task.effects));
-            let notes = effects
-                .iter()
-                .map(|effect| Action::Note(format!("{EFFECT}{}.", effect.sentence(self.before))));
+            task.announcements =
+                effects.iter().map(|effect| format!("{}.", effect.sentence(self.before))).collect();
+            let notes = task.announcements.iter().map(|it| Action::Note(format!("{EFFECT}{it}")));
             task.actions.splice(..0, notes);
         }
         tasks

@@ -4,16 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::objects::is_renamed;
+use super::operation::{Deletion, Operation, OwnerCheck, Target};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
 use crate::compare::differences::subject::Setting;
 use crate::compare::reading::releases::releases;
 use crate::compare::{Change, ChangeKind, Comparison, Impact, Side};
-use crate::k8s::manifests::identity::ObjectId;
 use crate::plan::addons::operators;
 use crate::support::base::bundle_path::Area;
 use crate::support::base::compact::Order as _;
-use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
 /// The Helm releases of the old bundle that the rollout's commands name.
@@ -44,12 +43,12 @@ impl OldReleases {
         found
     }
 
-    fn key(&self, name: &str) -> Option<String> {
-        Some(format!("release/{}/{name}", self.all.get(name)?))
+    fn target(&self, name: &str) -> Option<Target> {
+        Some(Target::release(self.all.get(name)?, name))
     }
 
-    /// The keys of the removed releases that some changes belong to.
-    pub(super) fn removed_by(&self, changes: &[&Change]) -> Vec<String> {
+    /// The removed releases that some changes belong to.
+    pub(super) fn removed_by(&self, changes: &[&Change]) -> Vec<Target> {
         let is_changed = |name: &&String| {
             changes.iter().any(|change| {
                 change.path().release() == Some(name)
@@ -61,39 +60,19 @@ impl OldReleases {
         // Later add-ons depend on earlier ones.
         let mut names = Vec::from_iter(self.removed.iter().filter(is_changed));
         names.order_by_key(|name| std::cmp::Reverse(operators::position(name)));
-        names.into_iter().filter_map(|name| self.key(name)).collect()
-    }
-}
-
-/// The name by which the scripts know an object, such as `deployment/shop/api`.
-pub(super) fn key(id: &ObjectId) -> String {
-    match &id.namespace {
-        Some(namespace) => format!("{}/{namespace}/{}", id.resource(), id.name),
-        None => format!("{}/{}", id.resource(), id.name),
+        names.into_iter().filter_map(|name| self.target(name)).collect()
     }
 }
 
 impl Action {
-    /// Calls a command of `install/owned.sh`, which first checks the owner.
-    pub(super) fn owned<T: AsRef<str>>(command: &str, words: impl IntoIterator<Item = T>) -> Self {
-        let mut line = format!("sh install/owned.sh {command}");
-        for word in words {
-            line += &format!(" {}", shell_word(word.as_ref()));
-        }
-        Self::Run(line)
-    }
-
-    /// The key of the object that the action deletes.
-    pub(super) fn deleted(&self) -> Option<&str> {
-        match self {
-            Self::Precondition(action) => action.deleted(),
-            Self::Run(line) => line.strip_prefix("sh install/owned.sh delete ")?.split(' ').next(),
+    /// The object that the action deletes.
+    pub(super) fn deleted(&self) -> Option<&Target> {
+        match self.operation()? {
+            Operation::Delete(deletion) => Some(&deletion.target),
             _ => None,
         }
     }
 }
-
-const PLAN_COMMAND: &str = "sh install/plan.sh";
 
 const ON_THE_CLUSTER: [Stage; 7] = [
     Stage::Marks,
@@ -119,58 +98,48 @@ impl Rollout<'_> {
             return task;
         }
 
-        let mut command = self.plan_command() + " --mark";
+        let mut check = OwnerCheck { marks: true, ..self.owner_check() };
         if let Some(change) = marks.first() {
             let [old_name, _] = super::platforms::values(change);
-            if !old_name.is_empty() {
-                command += &format!(" --renamed-from {}", shell_word(old_name));
-            }
-            let mut keys = self.deployed_without_mark(&changes);
-            keys.extend(
-                self.former_root().map(|root| format!("application.argoproj.io/argocd/{root}")),
-            );
-            for key in keys {
-                command += &format!(" --earlier {}", shell_word(&key));
-            }
+            check.former_name = (!old_name.is_empty()).then(|| old_name.to_owned());
+            check.unmarked = self.deployed_without_mark(&changes);
         }
-        task.run(command);
+        task.run(Operation::CheckOwners(check));
         task
     }
 
     /// Skips the checks that would fail only until a step of this rollout has run.
-    pub(super) fn plan_command(&self) -> String {
-        let mut command = PLAN_COMMAND.to_owned();
+    pub(super) fn owner_check(&self) -> OwnerCheck {
         let frees_names = [Folder::Network, Folder::Workloads]
             .into_iter()
             .any(|folder| !self.displaced(folder).is_empty());
 
-        if frees_names || !self.changes(&[Stage::Upgrade]).is_empty() {
-            command += " --skip dry-run";
-        }
-        if self.after.hosts.len() > self.before.hosts.len() || !self.joining.is_empty() {
-            command += " --skip nodes";
-        }
-
+        let mut recreated = Vec::new();
         for change in self.changes(&[Stage::Objects, Stage::Workloads]) {
             if matches!(change.disruption(), Impact::Recreate | Impact::JobRestart)
                 && !is_renamed(change)
-                && let Some(id) = change.id()
             {
-                command += &format!(" --recreate {}", shell_word(&key(id)));
+                recreated.extend(change.id().map(Target::object));
             }
         }
-        for release in
-            self.comparison.work.old_releases.removed_by(&self.changes(&[Stage::Removal]))
-        {
-            command += &format!(" --remove {}", shell_word(&release));
+
+        let removals = self.changes(&[Stage::Removal]);
+        OwnerCheck {
+            skips_dry_run: frees_names || !self.changes(&[Stage::Upgrade]).is_empty(),
+            skips_nodes: self.after.hosts.len() > self.before.hosts.len()
+                || !self.joining.is_empty(),
+            recreated,
+            removed: self.comparison.work.old_releases.removed_by(&removals),
+            ..OwnerCheck::default()
         }
-        command
     }
 
     /// What the plan cannot find or recognize in the new bundle.
-    fn deployed_without_mark(&self, changes: &[&Change]) -> BTreeSet<String> {
+    fn deployed_without_mark(&self, changes: &[&Change]) -> Vec<Target> {
         let old_releases = &self.comparison.work.old_releases;
-        let mut keys = BTreeSet::new();
+        let root = self.former_root();
+        let root = root.map(|name| Target::namespaced("application.argoproj.io", "argocd", &name));
+        let mut targets = Vec::from_iter(root);
 
         for change in
             changes.iter().filter(|change| !matches!(change.what, ChangeKind::Added { .. }))
@@ -178,24 +147,28 @@ impl Rollout<'_> {
             let leaves = change.what == ChangeKind::Removed || is_renamed(change);
             let is_of_api_server = change.file == "control-plane/flowcontrol.yaml";
             if leaves || is_of_api_server || change.path().is_in(Folder::Workloads) {
-                keys.extend(change.deployed_id().map(key));
+                targets.extend(change.deployed_id().map(Target::object));
             }
 
             match change.setting() {
-                Some(Setting::Release(name)) => keys.extend(old_releases.key(name)),
-                _ => keys.extend(change.path().release().and_then(|name| old_releases.key(name))),
+                Some(Setting::Release(name)) => targets.extend(old_releases.target(name)),
+                _ => targets
+                    .extend(change.path().release().and_then(|name| old_releases.target(name))),
             }
         }
-        keys
+        targets.order_by_key(Target::to_string);
+        targets.dedup();
+        targets
     }
 
     fn release_command(&self) -> Option<Action> {
         let changes = select(&self.comparison.changes, |change| change.is_released);
 
-        let mut keys =
-            Vec::from_iter(changes.iter().filter_map(|change| change.deployed_id()).map(key));
-        keys.extend(self.comparison.work.old_releases.removed_by(&changes));
-        (!keys.is_empty()).then(|| Action::owned("release", keys))
+        let mut targets = Vec::from_iter(
+            changes.iter().filter_map(|change| change.deployed_id()).map(Target::object),
+        );
+        targets.extend(self.comparison.work.old_releases.removed_by(&changes));
+        (!targets.is_empty()).then_some(Action::Run(Operation::Release(targets)))
     }
 
     pub(super) fn release(&self) -> Task {
@@ -229,18 +202,18 @@ impl Rollout<'_> {
 
     /// The deletion of a namespace, which names the deployed objects that only go with it.
     pub(super) fn delete_namespace(&self, name: &str) -> Action {
-        let mut words = vec![format!("namespace/{name}")];
+        let mut deletion = Deletion::new(Target::whole_namespace(name));
 
         if self.closed_namespaces().contains(name) {
             let revoked = self.revoked_bindings();
             for change in select(&self.comparison.changes, Change::is_gone) {
                 let is_gone = revoked.iter().any(|binding| std::ptr::eq(*binding, change));
                 if change.deployed_namespace() == Some(name) && !is_gone && !change.is_released {
-                    words.extend(change.deployed_id().map(key));
+                    deletion.contents.extend(change.deployed_id().map(Target::object));
                 }
             }
         }
-        Action::owned("delete", words)
+        Action::Run(Operation::Delete(deletion))
     }
 
     /// Argo CD's root Application has the design's name, and only `connect.sh` applies it.
@@ -248,7 +221,7 @@ impl Rollout<'_> {
         let mut task = Task::new("Rename the root Application before you merge", &[]);
         task.back = "roll out the old name";
         if let Some(root) = self.former_root() {
-            task.run(format!("sh install/argocd/connect.sh --replace {}", shell_word(&root)));
+            task.run(Operation::ReplaceArgoRoot(root));
         }
         task
     }
@@ -270,19 +243,13 @@ pub(super) fn declare_applied(tasks: &mut [Task]) {
         while let Action::Precondition(inner) = action {
             action = inner;
         }
-        let Action::Run(command) = action else { continue };
-
-        if let Some(arguments) = command.strip_prefix("sh install/owned.sh apply ") {
-            applied.extend(shlex::split(arguments).unwrap_or_default().into_iter().take(1));
-        } else if command.starts_with("sh install/install.sh ") {
-            applied.insert("infrastructure".to_owned());
-        } else if command.starts_with(PLAN_COMMAND) {
-            if applied.is_empty() {
-                *command += " --applies nothing";
+        match action {
+            Action::Run(Operation::Apply { unit, .. }) => _ = applied.insert(unit.clone()),
+            Action::Run(Operation::InstallCharts) => {
+                _ = applied.insert("infrastructure".to_owned())
             }
-            for path in &applied {
-                *command += &format!(" --applies {}", shell_word(path));
-            }
+            Action::Run(Operation::CheckOwners(check)) => check.applied.clone_from(&applied),
+            _ => {}
         }
     }
 }

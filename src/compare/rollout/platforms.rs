@@ -2,6 +2,7 @@
 //! platform's upgrade guide, and the Flux FAQ on moving objects. The tests do not execute them.
 
 use super::objects::reasons;
+use super::operation::{Operation, Target};
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
 use crate::compare::differences::fields::Field;
@@ -35,7 +36,9 @@ pub(super) fn values(change: &Change) -> [&str; 2] {
 
 fn action(line: &Line, fill: impl Fn(&str) -> String) -> Action {
     match line {
-        Line::Run(text) => Action::Run(fill(text)),
+        Line::Run(text) => {
+            Action::Run(Operation::OnHost { command: fill(text), unless_left_out: None })
+        }
         Line::Do(text) => Action::instruction(fill(text)),
     }
 }
@@ -277,7 +280,7 @@ pub(crate) fn unmirrored(sides: [&crate::compare::Side; 2]) -> Vec<String> {
 fn detach_controller(task: &mut Task, controller: &str) {
     if controller == "flux" {
         task.note("Workloads and Helm releases keep running without Flux.");
-        task.run("flux uninstall");
+        task.run_verbatim("flux uninstall");
     } else {
         task.ask(
             "delete the root Application, then each Application in the old \
@@ -298,14 +301,14 @@ fn move_between_applications(task: &mut Task, changes: &[&Change]) {
 
     let moves = set_of(changes.iter().copied().map(values));
     for old in set_of(moves.iter().map(|[old, _]| old)) {
-        task.run(format!("argocd app delete aic-{old} --cascade=false --yes"));
+        task.run_verbatim(format!("argocd app delete aic-{old} --cascade=false --yes"));
     }
 
     task.actions.push(Action::Push { wait: "merge the change".into() });
     for new in set_of(moves.iter().map(|[_, new]| new)) {
         let root = format!("argocd app sync ROOT --resource argoproj.io:Application:aic-{new}");
         task.ask(format!("run `{root}`"));
-        task.run(format!("argocd app wait aic-{new} --sync"));
+        task.run_verbatim(format!("argocd app wait aic-{new} --sync"));
     }
     task.ask("run `sh install/argocd/connect.sh REPOSITORY`, which starts the root again");
 }
@@ -313,10 +316,11 @@ fn move_between_applications(task: &mut Task, changes: &[&Change]) {
 /// Flux prunes nothing when it deletes a suspended Kustomization. Source:
 /// fluxcd/kustomize-controller, `finalizerShouldDeleteResources`.
 fn suspend_units(task: &mut Task, units: &[String]) {
-    for unit in units.iter().map(|unit| shell_word(unit)) {
+    for unit in units {
         let kind = "kustomization.kustomize.toolkit.fluxcd.io";
-        task.run(format!("sh install/owned.sh check {kind}/flux-system/{unit}"));
-        task.run(format!(
+        task.run(Operation::CheckOwner(Target::namespaced(kind, "flux-system", unit)));
+        let unit = shell_word(unit);
+        task.run_verbatim(format!(
             "kubectl patch {kind} {unit} -n flux-system --field-manager=aic-owner --type merge \
             --patch '{{\"spec\":{{\"suspend\":true}}}}'"
         ));
@@ -336,8 +340,8 @@ fn move_between_kustomizations(task: &mut Task, changes: &[&Change], has_prefix:
         .push(Action::Push { wait: "merge the change with `prune: false` still set".into() });
 
     for [old, new] in moves {
-        task.run(format!("flux reconcile kustomization {old} --with-source"));
-        task.run(format!("flux reconcile kustomization {new}"));
+        task.run_verbatim(format!("flux reconcile kustomization {old} --with-source"));
+        task.run_verbatim(format!("flux reconcile kustomization {new}"));
     }
     task.ask("run `aic build` and commit it, to prune again");
 }

@@ -1,5 +1,6 @@
 //! What the user must provide before the new bundle can work.
 
+use super::operation::{KubectlStep, Target};
 use crate::compare::reading::{self, BACKUP, List, needs::checked_driver, releases::contents};
 use std::collections::BTreeSet;
 
@@ -13,7 +14,6 @@ use crate::generate::lower::needs::{CHECKED_DRIVER, DEVICES, HOST_DRIVER, Need};
 use crate::language::design::Existing;
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::compact::{map_of, set_of};
-use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 use crate::support::versions::GATEWAY_API;
 
@@ -45,10 +45,9 @@ pub(crate) struct Prerequisites {
 }
 
 /// The command that fails if an object is missing.
-fn lookup(need: &Need) -> String {
-    let [kind, name, namespace] =
-        [&need.value, &need.name, &need.namespace].map(|word| shell_word(word));
-    format!("kubectl get {kind} {name} -n {namespace}")
+fn lookup(need: &Need) -> Action {
+    let target = Target::namespaced(&need.value, &need.namespace, &need.name);
+    Action::kubectl(KubectlStep::RequireObject(target))
 }
 
 impl Prerequisites {
@@ -63,7 +62,7 @@ impl Prerequisites {
             needs::Differences::between(&before, &after, reading::needs::has_table(old));
 
         let drivers = new_drivers(&before, &after);
-        let known = set_of(before.iter().map(lookup));
+        let known = Vec::from_iter(before.iter().map(lookup));
         let (mut objects, mut devices) = (Vec::new(), Vec::new());
         for need in after {
             if !need.command.is_empty() && !known.contains(&lookup(&need)) {
@@ -326,7 +325,7 @@ impl Rollout<'_> {
         {
             let namespace = change.name_if(crate::k8s::manifests::kinds::NAMESPACE);
             if objects.iter().any(|object| Some(object.namespace.as_str()) == namespace) {
-                task.actions.push(Action::owned("apply", [&change.file]));
+                task.actions.push(Action::apply(&change.file));
             }
         }
 
@@ -335,7 +334,7 @@ impl Rollout<'_> {
             "create these objects with your own values, unless they exist:".into(),
             commands,
         ));
-        task.checks.extend(objects.iter().map(|object| Action::Run(lookup(object))));
+        task.checks.extend(objects.iter().map(lookup));
         task
     }
 }

@@ -1,5 +1,6 @@
 //! Changes the address pools of rails, whose running pods keep their addresses.
 
+use super::operation::{NodeStep, Operation};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select, subject};
 use crate::compare::reading::plan::Host;
@@ -37,16 +38,16 @@ impl<'a> Rollout<'a> {
             return;
         }
         task.note("stop the pods on the rails first, so that no address is used twice");
-        task.actions.push(Action::operate("skip-down", &hosts));
+        task.actions.push(Action::on_nodes(NodeStep::SkipDown, &hosts));
         task.actions.extend(self.checkpoints(&hosts));
-        task.actions.push(Action::operate("detach", &hosts));
+        task.actions.push(Action::on_nodes(NodeStep::DetachRails, &hosts));
     }
 
     pub(super) fn attach_pods(&self, task: &mut Task, changes: &[&Change]) {
         let hosts = self.renumbered_hosts(changes);
         if !hosts.is_empty() {
-            task.actions.push(Action::operate("blocks", &[]));
-            task.actions.push(Action::operate("uncordon", &hosts));
+            task.actions.push(Action::Run(Operation::AwaitAddressBlocks));
+            task.actions.push(Action::on_nodes(NodeStep::Uncordon, &hosts));
         }
 
         let narrowed =

@@ -4,8 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::hosts::limit;
-use super::{Action, HOSTS_PER_PLAY, Rollout, Task, select};
+use super::operation::Operation;
+use super::{HOSTS_PER_PLAY, Rollout, Task, select};
 use crate::compare::{Comparison, Impact, Plan, Side};
 use crate::language::design::devices::EXCLUSIVE_MODE;
 use crate::support::base::compact::IntoMap as _;
@@ -66,15 +66,9 @@ impl Rollout<'_> {
             return task;
         }
 
-        let edit = format!("sed -i s/{EXCLUSIVE_MODE}// /etc/aic/kernel-cmdline");
         for hosts in hosts.chunks(HOSTS_PER_PLAY) {
-            let command = format!(
-                "(cd ansible && ansible {} --become -m shell -a '{edit} && \
-                /opt/aic/bin/aic-host kernel-args && mkdir -p /var/lib/aic/pending && \
-                touch /var/lib/aic/pending/kernel')",
-                limit(hosts)
-            );
-            task.actions.push(Action::Run(command));
+            let hosts = super::listed_names(hosts);
+            task.run(Operation::RemoveKernelArgument { argument: EXCLUSIVE_MODE, hosts });
         }
         task
     }

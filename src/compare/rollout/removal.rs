@@ -116,10 +116,10 @@ impl Rollout<'_> {
 
         let mut actions = Vec::from_iter(objects.into_iter().filter_map(delete));
         for release in self.comparison.work.old_releases.removed_by(changes) {
-            if release.ends_with("/longhorn") {
+            if release.name == "longhorn" {
                 actions.push(Action::instruction(super::longhorn::ALLOW_UNINSTALL));
             }
-            actions.push(Action::owned("delete", [release]));
+            actions.push(Action::delete(release));
         }
         actions
     }

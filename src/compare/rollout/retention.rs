@@ -1,11 +1,11 @@
 //! The steps that make existing volumes as safe as new ones.
 
+use super::operation::StorageStep;
 use super::platforms::fields;
 use super::{Action, Rollout, Stage, Task, select};
 use crate::compare::{Change, ChangeKind};
 use crate::k8s::manifests::kinds;
 use crate::language::design::drivers::export_of_share;
-use crate::support::base::escape::shell_word;
 
 /// Whether a changed StorageClass still describes where its existing volumes are.
 pub(super) fn keeps_location(class: &Change) -> bool {
@@ -33,7 +33,7 @@ impl Rollout<'_> {
                 }),
             };
             if is_newly_retained {
-                task.actions.push(Action::operate(&format!("retain {}", shell_word(class)), &[]));
+                task.actions.push(Action::storage(StorageStep::Retain { class: class.into() }));
             }
         }
         task
@@ -57,7 +57,7 @@ impl Rollout<'_> {
         for group in groups.iter().filter(|group| jobs.iter().any(|job| job.file == group.file)) {
             let Some(id) = group.deployed_id() else { continue };
             task.actions
-                .push(Action::operate(&format!("ceph-keep-group {}", shell_word(&id.name)), &[]));
+                .push(Action::storage(StorageStep::KeepCephGroup { name: id.name.clone() }));
             task.actions.extend(super::objects::delete(group));
         }
 

@@ -1,6 +1,7 @@
 //! Adds the commands that let the drains and updates of a rollout finish.
 
 use super::Purpose;
+use super::operation::{KubectlStep, Operation, Target};
 use serde_json::{Value, json};
 
 use super::play::{Cause, Event, Outcome, Reduction, Remedy};
@@ -9,29 +10,26 @@ use super::{Action, Rollout, Task, objects, services};
 use crate::compare::reading::plan::Workload;
 use crate::compare::{Change, ChangeKind, Impact};
 use crate::support::base::compact::set_of;
-use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
 /// The name of a server for `install/owned.sh`.
-pub(super) fn key(server: &Workload) -> String {
+pub(super) fn target(server: &Workload) -> Target {
     let namespace = server.namespace.as_deref().unwrap_or_default();
-    format!("{}/{namespace}/{}", server.object.to_lowercase(), server.name)
+    Target::namespaced(&server.object.to_lowercase(), namespace, &server.name)
 }
 
 impl Action {
     /// Changes a live object so that the next apply has no conflict.
-    pub(super) fn set(key: &str, spec: &Value) -> Self {
-        Self::owned("set", [key, &spec.to_string()])
+    pub(super) fn set(target: &Target, spec: &Value) -> Self {
+        Self::Run(Operation::SetSpec { target: target.clone(), spec: spec.clone() })
     }
 
     pub(super) fn scale(server: &Workload, replicas: u64) -> Self {
-        Self::set(&key(server), &json!({ "replicas": replicas }))
+        Self::set(&target(server), &json!({ "replicas": replicas }))
     }
 
     pub(super) fn await_update(deployment: &Workload) -> Self {
-        let namespace = shell_word(deployment.namespace.as_deref().unwrap_or_default());
-        let name = shell_word(&deployment.name);
-        Self::Run(format!("kubectl rollout status deployment/{name} -n {namespace} --timeout=30m"))
+        Self::kubectl(KubectlStep::AwaitRollout(target(deployment)))
     }
 }
 

@@ -2,7 +2,8 @@
 
 use std::fmt::Write as _;
 
-use super::{Action, Rollout, Task};
+use super::operation::Operation;
+use super::{Action, Rollout, Task, commands};
 use crate::compare::{ChangeKind, Comparison, Impact, Side};
 use crate::support::base::bundle_path::{Area, PLAN};
 use crate::support::base::compact::set_of;
@@ -43,9 +44,8 @@ fn body(tasks: &[Task]) -> String {
             number += 1;
             let text = match action {
                 // An old checkpoint does not protect the job, so the wait repeats with its batch.
-                Action::Run(command)
-                    if command.starts_with("sh install/operate.sh checkpoints ") =>
-                {
+                Action::Run(operation @ Operation::AwaitCheckpoints { .. }) => {
+                    let command = commands::command(operation);
                     let last =
                         number + steps_after(task.actions.get(position..).unwrap_or_default());
                     format!("if begin_wait {number} {last}; then\n  {command}\n  finish\nfi")
@@ -74,7 +74,9 @@ fn records_progress(action: &Action) -> bool {
 
 fn statement(action: &Action, number: usize) -> String {
     match action {
-        Action::Run(command) => format!("if begin {number}; then\n  {command}\n  finish\nfi"),
+        Action::Run(operation) => {
+            format!("if begin {number}; then\n  {}\n  finish\nfi", commands::command(operation))
+        }
         Action::Do(text, items) => format!("by_hand {number} {}", arguments(text, items)),
         Action::Remind(text, items) => {
             let items = items.iter().map(|item| format!("\nnote {}", quoted(&format!("  {item}"))));

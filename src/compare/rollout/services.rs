@@ -1,6 +1,8 @@
 //! Starts new servers before traffic moves to them, and announces the outages that remain.
 
+use super::commands::kubectl;
 use super::effect::{Effect, Rank};
+use super::operation::{KubectlStep, ReadyScope, Target};
 use std::collections::BTreeSet;
 
 use super::objects::is_renamed;
@@ -10,7 +12,6 @@ use crate::compare::{Change, ChangeKind, Comparison, Impact};
 use crate::k8s::manifests::availability::Update;
 use crate::k8s::manifests::identity::ObjectId;
 use crate::k8s::manifests::kinds;
-use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
 const GATEWAYS: &str = "kubernetes/gateways";
@@ -29,21 +30,18 @@ fn is_new(change: &Change) -> bool {
     matches!(change.what, ChangeKind::Added { .. }) || is_renamed(change)
 }
 
-/// The arguments that select a server for kubectl.
-fn arguments(id: &ObjectId) -> Option<String> {
-    let namespace = shell_word(id.namespace.as_ref()?);
-    Some(format!("{}/{} -n {namespace}", id.kind.to_lowercase(), shell_word(&id.name)))
+fn server_target(id: &ObjectId) -> Option<Target> {
+    Some(Target::namespaced(&id.kind.to_lowercase(), id.namespace.as_ref()?, &id.name))
 }
 
 /// The commands that wait for the pods of the changed servers.
 pub(super) fn await_pods(changes: &[&Change]) -> Vec<Action> {
     let mut actions = Vec::new();
     for change in changes.iter().filter(|change| is_server(change)) {
-        let Some(object) = change.id().and_then(arguments) else { continue };
-        actions.push(Action::Run(if change.is(kinds::LEADER_WORKER_SET) {
-            format!("kubectl wait {object} --for=condition=Available --timeout=30m")
-        } else {
-            format!("kubectl rollout status {object} --timeout=30m")
+        let Some(server) = change.id().and_then(server_target) else { continue };
+        actions.push(Action::kubectl(match change.is(kinds::LEADER_WORKER_SET) {
+            true => KubectlStep::AwaitAvailable(server),
+            false => KubectlStep::AwaitRollout(server),
         }));
     }
     actions
@@ -142,8 +140,10 @@ impl<'a> Rollout<'a> {
             Vec::from_iter(self.old_writers().into_iter().filter_map(Change::deployed_id));
         servers.retain(|id| !stopped.contains(&id.to_string()) && !writers.contains(id));
 
-        let scale = |object| format!("kubectl scale {object} --replicas=0");
-        let commands = Vec::from_iter(servers.into_iter().filter_map(arguments).map(scale));
+        let mut commands = Vec::new();
+        for server in servers.into_iter().filter_map(server_target) {
+            commands.push(format!("kubectl scale {} --replicas=0", kubectl::object(&server)));
+        }
         (!commands.is_empty()).then(|| {
             Action::Note(format!(
                 "The old pods keep running. If the new pods wait for their volumes, an outage is \
@@ -160,7 +160,7 @@ impl<'a> Rollout<'a> {
             super::by_hand::before(&mut task, &changes);
             task.actions.push(self.apply(GATEWAYS));
             task.actions.extend(self.certificate_renewals());
-            task.checks.push(self.ready(""));
+            task.checks.push(self.ready(ReadyScope::Everything));
         }
         task
     }

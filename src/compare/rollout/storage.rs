@@ -1,5 +1,6 @@
 //! The steps for disks, and for the changes that Rook does not make by itself.
 
+use super::operation::{NodeStep, Operation, OsdCount, StorageStep};
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
 use crate::compare::impact::disks::crush_moves;
@@ -9,7 +10,6 @@ use crate::k8s::manifests::kinds;
 use crate::language::design::HostRole;
 use crate::language::design::disks::DiskRole;
 use crate::support::base::compact::set_of;
-use crate::support::base::escape::shell_word;
 
 impl Rollout<'_> {
     /// Changes the hardware, before the host scripts count the disks.
@@ -55,10 +55,10 @@ impl Rollout<'_> {
         // Rook does nothing else while a monitor is Pending.
         let mut actions = Vec::new();
         if !moved.is_empty() || changes.iter().any(|change| moves_monitors(change)) {
-            actions.push(Action::operate("ceph-monitors", &[]));
+            actions.push(Action::storage(StorageStep::SpreadMonitors));
         }
         if !moved.is_empty() {
-            actions.push(Action::operate("ceph-move", &moved));
+            actions.push(Action::on_nodes(NodeStep::MoveInCrushMap, &moved));
         }
         actions.extend(self.await_osds());
 
@@ -69,7 +69,7 @@ impl Rollout<'_> {
 
         // Placement groups stay degraded while a host is off.
         if moves_data && !self.has_maintenance() {
-            actions.push(Action::operate("ceph-clean", &[]));
+            actions.push(Action::storage(StorageStep::AwaitCleanCeph));
         }
         actions
     }
@@ -90,26 +90,24 @@ impl Rollout<'_> {
         settled
             .extend(self.after.hosts.iter().filter(|host| host.maintenance).map(|host| &host.name));
 
-        let mut counts = String::new();
+        let mut counts = Vec::new();
         for group in &self.after.ceph()?.disks {
             for host in group.hosts.iter().filter(|host| !settled.contains(host)) {
-                counts += &format!(" {}={}", shell_word(host), group.disks.count);
+                counts.push(OsdCount { host: host.clone(), count: group.disks.count });
             }
         }
-        (!counts.is_empty()).then(|| Action::operate(&format!("ceph-osds{counts}"), &[]))
+        (!counts.is_empty()).then(|| Action::storage(StorageStep::AwaitOsds(counts)))
     }
 }
 
 /// A disk is pulled before its OSD is purged, because Rook would otherwise adopt it again.
 fn remove_osds(task: &mut Task, host: &str, old: &Disks, kept: usize) {
-    let host = shell_word(host);
-    let names = Vec::from_iter((kept..old.count).map(|index| format!("{}-{index}", old.name)));
-    let words = Vec::from_iter(names.iter().map(|name| shell_word(name))).join(" ");
+    let disks = Vec::from_iter((kept..old.count).map(|index| format!("{}-{index}", old.name)));
+    let paths = Vec::from_iter(disks.iter().map(|name| format!("/dev/disk/by-aic/{name}")));
 
-    task.actions.push(Action::operate(&format!("ceph-evacuate-disks {host} {words}"), &[]));
-    let paths = names.iter().map(|name| format!("/dev/disk/by-aic/{name}"));
+    task.run(Operation::Storage(StorageStep::EvacuateDisks { host: host.into(), disks }));
     task.ask_for(&format!("pull these disks out of {host}:"), paths);
-    task.actions.push(Action::operate(&format!("ceph-purge-disks {host}"), &[]));
+    task.run(Operation::Storage(StorageStep::PurgeDisks { host: host.into() }));
 }
 
 fn moves_monitors(change: &Change) -> bool {

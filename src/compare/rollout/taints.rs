@@ -3,31 +3,18 @@
 use std::collections::BTreeMap;
 
 use super::effect::{Effect, Rank};
+use super::operation::{KubectlStep, Operation};
 use super::{Rollout, Task, listed_names};
 use crate::compare::differences::machines::{Pair, pairs};
 use crate::compare::reading::plan::Host;
 use crate::language::design::{Capability, Existing};
 use crate::support::base::compact::set_of;
-use crate::support::base::escape::shell_word;
 
 /// The hosts that gain or lose each taint, by its key and effect.
 type Hosts<'a> = BTreeMap<[&'a str; 2], Vec<&'a Host>>;
 
 fn taints(host: &Host) -> Vec<[&str; 2]> {
     host.taints.iter().filter_map(|taint| Some([taint.get("key")?, taint.get("effect")?])).collect()
-}
-
-/// kubectl fails on a missing taint, and a second run must pass.
-fn removal([key, effect]: [&str; 2], hosts: &[&Host]) -> String {
-    let nodes = Vec::from_iter(hosts.iter().map(|host| shell_word(&host.name))).join(" ");
-    let query = format!("jsonpath={{.spec.taints[?(@.key==\"{key}\")].effect}}");
-    let [query, pattern, taint] = [query, format!(" {effect} "), format!("{key}:{effect}-")]
-        .map(|word| shell_word(&word).into_owned());
-    format!(
-        "(for node in {nodes}; do effects=$(kubectl get node \"$node\" -o {query}) || exit; \
-         case \" $effects \" in *{pattern}*) kubectl taint node \"$node\" {taint} || exit ;; esac; \
-         done)"
-    )
 }
 
 impl<'a> Rollout<'a> {
@@ -58,8 +45,9 @@ impl<'a> Rollout<'a> {
         if self.after.has_existing(Existing::Kubernetes) {
             task.ask_for("remove these taints, which new pods do not tolerate:", by_pool(&removed));
         } else if !self.after.cluster.has(Capability::Cloud) {
-            for (taint, hosts) in removed {
-                task.run(removal(taint, &hosts));
+            for ([key, effect], hosts) in removed {
+                let (key, effect, hosts) = (key.into(), effect.into(), listed_names(&hosts));
+                task.run(Operation::Kubectl(KubectlStep::RemoveTaint { key, effect, hosts }));
             }
         }
         task

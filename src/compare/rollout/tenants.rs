@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use super::effect::{Effect, Rank};
 use super::objects::delete;
+use super::operation::Operation;
 use super::stages::Stage;
 use super::{Action, Rollout, Task, select};
 use crate::compare::differences::fields::Step;
@@ -57,13 +58,15 @@ impl<'a> Rollout<'a> {
     pub(super) fn stop_jobs(&self) -> Vec<Action> {
         let closed = self.closed_namespaces();
         let scheduler = self.scheduler_of_removed_queues();
-        let stop =
-            |words: &[&str]| Action::owned("stop-jobs", words.iter().copied().chain(scheduler));
+        let stop = |namespace: &str, queue: &str, has_default| {
+            let (namespace, queue) = (namespace.into(), queue.into());
+            Action::Run(Operation::StopJobs { namespace, queue, has_default, scheduler })
+        };
 
         let mut actions = Vec::new();
         for queue in &self.before.queues {
             for namespace in queue.namespaces().filter(|name| closed.contains(name)) {
-                actions.push(stop(&[namespace, &queue.name, "--all"]));
+                actions.push(stop(namespace, &queue.name, true));
             }
         }
 
@@ -79,8 +82,7 @@ impl<'a> Rollout<'a> {
                 && self.after.queues.iter().all(|new| new.name != queue)
             {
                 let has_default = defaults.iter().any(|other| other.namespace() == Some(namespace));
-                let words = [namespace, queue, "--all"];
-                actions.push(stop(if has_default { &words } else { &words[..2] }));
+                actions.push(stop(namespace, queue, has_default));
             }
         }
         actions
@@ -100,12 +102,12 @@ impl<'a> Rollout<'a> {
         );
     }
 
-    /// The option that selects the scheduler's own key for the queue of a job.
+    /// Each scheduler has its own key for the queue of a job.
     fn scheduler_of_removed_queues(&self) -> Option<&'static str> {
         self.changes(&[Stage::Removal]).into_iter().find_map(|change| match change.group() {
-            "kueue.x-k8s.io" => Some("--scheduler=kueue"),
-            "scheduling.run.ai" => Some("--scheduler=kai"),
-            "scheduling.volcano.sh" => Some("--scheduler=volcano"),
+            "kueue.x-k8s.io" => Some("kueue"),
+            "scheduling.run.ai" => Some("kai"),
+            "scheduling.volcano.sh" => Some("volcano"),
             _ => None,
         })
     }
@@ -160,13 +162,13 @@ impl<'a> Rollout<'a> {
             task.effects.push(Effect::new(Rank::Risk, text, Vec::new()));
         }
 
-        task.actions.push(Action::operate("refused", &[]));
+        task.actions.push(Action::Run(Operation::ListRefused));
         task.ask(
             "check the list above: running pods stay, but a listed workload cannot create \
             new ones",
         );
         if !self.has_gitops() {
-            task.actions.push(Action::owned("apply", [POLICY_FILE]));
+            task.actions.push(Action::apply(POLICY_FILE));
         }
 
         task.ask_for(

@@ -2,6 +2,7 @@
 
 use super::effect::{Effect, Rank};
 use super::objects::directories;
+use super::operation::Operation;
 use super::stages::Stage;
 use super::{Action, Rollout, Task};
 use crate::compare::Side;
@@ -49,7 +50,8 @@ impl Rollout<'_> {
         if waits.has_rows() {
             task.actions.extend(self.second_plan());
         }
-        task.actions.push(Action::owned("prepare", &changed).precondition());
+        let directories = changed.into_iter().map(str::to_owned).collect();
+        task.actions.push(Action::Run(Operation::Prepare(directories)).precondition());
 
         task
     }

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use super::effect::{Effect, Rank};
 use super::objects::{delete, is_renamed};
+use super::operation::KubectlStep;
 use super::services::is_server;
 use super::stages::Stage;
 use super::{Action, Rollout};
 use crate::compare::{Change, ChangeKind};
-use crate::support::base::escape::shell_word;
 
 impl<'a> Rollout<'a> {
     /// The servers whose old pods would write to a single-node volume beside a new pod.
@@ -43,11 +43,10 @@ impl<'a> Rollout<'a> {
             let Some(server) = self.comparison.servers[0].get(&id.to_string()) else { continue };
 
             actions.extend(delete(change));
-            actions.push(Action::Run(format!(
-                "kubectl wait pod -n {} --selector {} --for=delete --timeout=30m",
-                shell_word(id.namespace.as_deref().unwrap_or_default()),
-                shell_word(&server.writing.selector())
-            )));
+            actions.push(Action::kubectl(KubectlStep::AwaitPodsGone {
+                namespace: id.namespace.clone().unwrap_or_default(),
+                selector: server.writing.selector(),
+            }));
         }
         actions
     }

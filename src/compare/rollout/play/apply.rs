@@ -8,7 +8,7 @@ use super::cluster::Running;
 use super::drains::Drain;
 use super::{Cause, Player, Remedy};
 use crate::compare::reading::plan::Workload;
-use crate::compare::rollout::room::key;
+use crate::compare::rollout::room::target;
 use crate::compare::rollout::stages::Stage;
 use crate::compare::rollout::{Action, Rollout};
 use crate::compare::{Change, ChangeKind, Impact};
@@ -208,7 +208,7 @@ impl<'a> Player<'_, 'a> {
             );
             let [make, undo] = [&json!(1), &server.max_unavailable].map(|pods| {
                 let strategy = json!({ "rollingUpdate": { "maxUnavailable": pods } });
-                Action::set(&key(workload), &json!({ "strategy": strategy }))
+                Action::set(&target(workload), &json!({ "strategy": strategy }))
             });
             let actions = vec![make, Action::await_update(workload), undo];
             self.obstruct(text, Remedy::AfterApply(actions));

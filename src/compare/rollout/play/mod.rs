@@ -38,6 +38,7 @@ pub(super) enum Event {
 
 /// The commands that remove an obstacle.
 #[derive(Debug)]
+#[allow(clippy::large_enum_variant, reason = "a rollout has only a few")]
 pub(super) enum Remedy {
     /// It lasts until the drains are over.
     ForDrains {
@@ -362,7 +363,7 @@ impl<'r, 'a> Player<'r, 'a> {
         let former = json!({
             "maxUnavailable": budget.max_unavailable, "minAvailable": budget.min_available
         });
-        let [make, undo] = [lifted, former].map(|spec| Action::set(&budget.key, &spec));
+        let [make, undo] = [lifted, former].map(|spec| Action::set(&budget.target, &spec));
         let text = format!("{text} The rollout lifts the budget for the drains.");
         self.obstruct(text, Remedy::ForDrains { make, undo });
     }

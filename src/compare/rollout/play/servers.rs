@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::writing::{Volumes, Writing};
+use crate::compare::rollout::operation::Target;
 use crate::k8s::manifests::autoscalers::Autoscaler;
 use crate::k8s::manifests::availability::{self, Strategy, Update};
 use crate::k8s::manifests::bundled::Object;
@@ -41,7 +42,7 @@ pub(crate) struct Server {
 #[derive(Debug)]
 pub(super) struct Budget {
     /// Its name for `install/owned.sh`.
-    pub key: String,
+    pub target: Target,
     pub max_unavailable: Value,
     pub min_available: Value,
     limit: Option<availability::Budget>,
@@ -85,7 +86,7 @@ impl<'a> Neighbors<'a> {
         })?;
 
         Some(Budget {
-            key: format!("poddisruptionbudget/{namespace}/{}", found.name()),
+            target: Target::namespaced("poddisruptionbudget", namespace, found.name()),
             max_unavailable: found.spec()["maxUnavailable"].clone(),
             min_available: found.spec()["minAvailable"].clone(),
             limit: availability::Budget::read(&*found.value),
