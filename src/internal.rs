@@ -62,7 +62,7 @@ pub mod compare {
         }
     }
     pub mod rollout {
-        pub use crate::compare::rollout::{Step, markdown, steps};
+        pub use crate::compare::rollout::{Step, markdown, operations, steps};
     }
 }
 
@@ -133,6 +133,9 @@ pub mod lower {
     pub use crate::generate::lower::{Artifacts, Content, lower, unmirrored};
     pub mod existing {
         pub use crate::generate::lower::existing::{objects, release};
+    }
+    pub mod needs {
+        pub use crate::generate::lower::needs::duties::Duty;
     }
     pub mod network {
         pub use crate::generate::lower::network::ends;

@@ -298,12 +298,6 @@ pub fn words(old: &str, new: &str, marked: impl Fn(ChangeTag, &str) -> String) -
 }
 
 impl Comparison {
-    /// Whether the new bundle installs nothing.
-    #[cfg(not(target_arch = "wasm32"))]
-    pub(crate) fn leads_to_layer(&self) -> bool {
-        self.after.is_layer
-    }
-
     /// Returns the most severe impact.
     pub fn worst(&self) -> Impact {
         self.changes.iter().map(|change| change.impact).max().unwrap_or_default()

@@ -1,9 +1,9 @@
-//! Bundles that install nothing, and the settings of hosts that somebody else installs.
+//! Bundles that do not install Kubernetes, and the settings of hosts that somebody else installs.
 
 use aic::internal::compare::Impact;
 use serde_json::{Value, json};
 
-use crate::common::*;
+use crate::common::{releases, *};
 
 const EXISTING: &str = ", existing = [kubernetes, gpu_operator], extras = []";
 
@@ -40,12 +40,32 @@ fn a_layer_is_small_and_names_no_script_that_it_lacks() {
     for design in [case("training"), case("server"), case("roce"), mig_layer()] {
         let bundle = built(&design);
         let files = bundle.keys().filter(|path| !path.starts_with('.')).count();
-        assert!(files <= 55 && lines(&bundle, "") <= 4000 && lines(&bundle, ".sh") <= 300);
+        assert!(files <= 62 && lines(&bundle, "") <= 4800 && lines(&bundle, ".sh") <= 1100);
 
-        for (path, text) in &bundle {
-            assert!(!script.is_match(path) && !script.is_match(text), "{path}");
+        for (path, text) in bundle.iter().filter(|(path, _)| !path.starts_with("install/")) {
+            let mut named = script.find_iter(text).map(|found| found.as_str());
+            assert_eq!(named.find(|name| !bundle.contains_key(*name)), None, "{path}");
         }
     }
+}
+
+#[test]
+fn the_script_for_the_design_of_the_readme_is_short() {
+    let design = std::fs::read_to_string(releases::designs("0.13.0").join("readme/cluster.aic"));
+    let bundle = built(&project(&design.unwrap()));
+    assert!(bundle["apply.sh"].lines().count() <= 150);
+    assert!(!bundle["README.md"].contains("helm ") && bundle["README.md"].contains("sh apply.sh"));
+}
+
+#[test]
+fn a_layer_with_acceptance_tests_has_their_scripts_and_their_page() {
+    let bundle = built(&template(&[("\"1.36\"", "\"1.36\", extras = [acceptance]")]));
+    for path in
+        ["acceptance/run.sh", "acceptance/README.md", "install/owned.sh", "install/survey.sh"]
+    {
+        assert!(bundle.contains_key(path), "{path}");
+    }
+    assert!(!bundle.contains_key("install/install.sh"));
 }
 
 #[test]
@@ -126,22 +146,29 @@ fn a_partial_build_names_the_files_that_it_needs() {
 }
 
 #[test]
-fn a_change_shows_its_drain_or_reboot_once() {
+fn a_change_drains_each_node_once() {
     let layout = r#"layout = ["3g.20gb", "3g.20gb"]"#;
     let driver = r#"gpu { driver = "595" }, rdma "#;
+    let pinned = ("= box", "= box, cpu { manager = static }");
     for (old, edit, impact, work) in [
-        (template(&[]), ("count = 64", "count = 96"), Impact::Reboot, "reboot"),
-        (case("server"), ("= box", "= box, cpu { manager = static }"), Impact::Drain, "change"),
-        (template(&[]), ("rdma ", driver), Impact::Drain, "driver pods"),
-        (mig_layer(), (layout, r#"layout = ["7g.40gb"]"#), Impact::Drain, "MIG manager"),
+        (template(&[]), ("count = 64", "count = 96"), Impact::Reboot, "By hand: reboot"),
+        (case("server"), pinned, Impact::Drain, "rm -f /var/lib/kubelet/cpu_manager_state"),
+        (template(&[]), ("rdma ", driver), Impact::Drain, "component=nvidia-driver"),
+        (mig_layer(), (layout, r#"layout = ["7g.40gb"]"#), Impact::Drain, "nvidia-mig-manager"),
     ] {
         let comparison = compared(&old, &with_edits(&old, &[edit]));
         assert_eq!(comparison.worst(), impact, "{edit:?}");
 
         let steps = commands(&comparison);
-        let drains = Vec::from_iter(steps.lines().filter(|line| line.contains("drain these")));
-        assert!(drains.len() == 1 && drains[0].contains(work), "{steps}");
-        assert!(steps.lines().all(|line| line.starts_with('#')), "{steps}");
+        let drains = steps.lines().filter_map(|line| line.split_once("kubectl drain "));
+        let words = drains.flat_map(|(_, arguments)| arguments.split(' '));
+        let drained = words.filter(|word| !word.starts_with('-')).count();
+        assert_eq!(
+            drained,
+            checked(&old).design.pools.iter().next().unwrap().hosts.len(),
+            "{steps}"
+        );
+        assert!(steps.contains(work) && !steps.contains("must have the settings"), "{steps}");
     }
 }
 
@@ -154,16 +181,14 @@ fn a_new_host_joins_before_it_gets_its_labels() {
 }
 
 #[test]
-fn the_rollout_of_a_layer_has_no_script() {
+fn the_rollout_of_a_layer_is_also_a_script() {
     let old = &example("layer")["cluster.aic"];
     let new = edited(old, "count = 64", "count = 96");
     let dir = directory(&[("old.aic", old), ("new.aic", &new)]);
 
     let (code, out, errors) = aic(dir.path(), &["rollout", "old.aic", "new.aic", "--script"]);
-    assert!(code != 0 && out.is_empty() && errors.contains("omit --script"), "{errors}");
-
-    let (code, out, _) = aic(dir.path(), &["rollout", "old.aic", "new.aic"]);
-    assert!(code == 0 && out.contains("hosts/gpus/kernel-cmdline"), "{out}");
+    assert!(code == 0 && out.starts_with("#!/bin/sh"), "{errors}");
+    assert!(out.contains("hosts/gpus/kernel-cmdline") && out.contains("kubectl drain "));
 }
 
 fn first_page(design: &StringMap) -> String {
@@ -190,18 +215,20 @@ fn a_driver_that_no_chart_installs_is_required() {
 }
 
 #[test]
-fn the_first_page_has_the_disk_scripts_and_the_secrets_in_their_place() {
+fn the_disk_scripts_and_the_secrets_have_their_place() {
     let storage =
         "storage scratch : local_nvme { hosts = train.node, disks = data, metrics = true }";
-    let page = first_page(&template(&[
+    let design = template(&[
         ("\"1.36\"", "\"1.36\", alerts { secret = \"pager\" }"),
         ("queue research", &format!("{storage}\nqueue research")),
-    ]));
+    ]);
+    let bundle = build_bundle(&checked_despite(&design, &["AIC1417"]));
+    let page = &bundle["README.md"];
     assert!(page.contains("run `hosts/gpus/lvm.sh` once"), "{page}");
 
-    let (_, commands) = page.split_once("## Commands").unwrap();
-    let steps = ["create namespace monitoring", "create secret generic pager", "helm install"];
-    assert!(steps.map(|step| commands.find(step).expect(step)).is_sorted(), "{commands}");
+    let script = &bundle["apply.sh"];
+    let steps = ["\nnamespace monitoring", "\nrequire secret monitoring pager", "\nchart "];
+    assert!(steps.map(|step| script.find(step).expect(step)).is_sorted(), "{script}");
 }
 
 #[test]
@@ -217,12 +244,45 @@ fn a_rollout_says_what_stays_and_what_goes() {
     let steps = |edit| commands(&compared(&template(&[]), &template(&[edit])));
 
     let resting = steps(("\"1.36\"", "\"1.36\", maintenance = train[0].node[0]"));
-    assert!(resting.contains("leave them cordoned") && !resting.contains("delete their Nodes"));
+    assert!(
+        resting.contains("kubectl cordon train-0-node-0") && !resting.contains("kubectl delete")
+    );
 
     let unpinned = steps(("cpu       { manager = static }", ""));
-    let (_, removed) = unpinned.split_once("out of your installer").expect(&unpinned);
-    assert!(removed.contains("kubelet.conf") && removed.contains("state file"), "{unpinned}");
+    let (_, removed) =
+        unpinned.split_once("take the settings of these files off").expect(&unpinned);
+    assert!(
+        removed.contains("kubelet.conf") && removed.contains("cpu_manager_state"),
+        "{unpinned}"
+    );
 
     let scripted = steps(("\"1.36\"", "\"1.36\", existing = [kubernetes]"));
     assert!(scripted.contains("helm.sh/resource-policy=keep"), "{scripted}");
+}
+
+#[test]
+fn a_rollout_keeps_what_belongs_to_the_site() {
+    let pin =
+        "@allow(addon-override, \"test\") addon kueue { version = \"0.20.11\" }\nqueue research";
+    let unpinned = commands(&compared(&template(&[("queue research", pin)]), &template(&[])));
+    assert!(unpinned.contains("sh apply.sh") && !unpinned.contains("uninstall"), "{unpinned}");
+
+    let renamed = commands(&compared(&template(&[]), &template(&[("pool gpus", "pool big")])));
+    assert!(!renamed.contains("delete node") && renamed.contains("taints.sh"), "{renamed}");
+
+    let smaller = commands(&compared(&template(&[("train[2]", "train[3]")]), &template(&[])));
+    assert!(
+        smaller.contains("By hand: remove this host") && !smaller.contains("reset"),
+        "{smaller}"
+    );
+}
+
+#[test]
+fn a_volume_is_deleted_by_hand_after_its_data_is_copied() {
+    let renamed = [("volume data", "volume kept"), ("volume = data", "volume = kept")];
+    let steps = commands(&compared(&case("roce"), &with_edits(&case("roce"), &renamed)));
+
+    let (before, _) = steps.split_once("kubectl delete persistentvolumeclaim").expect(&steps);
+    let line = before.lines().last().unwrap();
+    assert!(before.contains("copy the data") && line.starts_with('#'), "{steps}");
 }

@@ -7,7 +7,8 @@ use aic::internal::schema::{Field, Models, Need, Shape, Type};
 use aic::internal::syntax::ast::{Block, Item, ItemKind};
 
 use crate::common::{
-    EXAMPLES, StringMap, build_bundle, checked, example, is_nightly, some, with_edits, with_file,
+    EXAMPLES, StringMap, build_bundle, checked, example, is_nightly, project, some, with_edits,
+    with_file,
 };
 
 /// Where one field can be set in a design. `design` is the text before and after the value.
@@ -329,6 +330,74 @@ fn field_changes_have_rollout_steps_and_no_new_gaps() {
     let without_effect = Vec::from_iter(without_effect.into_keys()).join("\n");
     let report = format!("{total}\n\nimpact unknown:\n{unknown}\nno effect:\n{without_effect}");
     insta::assert_snapshot!(if is_nightly() { "all_fields" } else { "sampled_fields" }, report);
+}
+
+/// The fields whose operations differ. Each row has a field, a tab and the reason.
+fn parity_exceptions() -> BTreeSet<String> {
+    let table = std::fs::read_to_string("tests/data/layer/exceptions.tsv").unwrap();
+    let rows = table.lines().map(|row| row.split_once('\t').expect("each row needs a reason"));
+    rows.map(|(field, _)| field.to_owned()).collect()
+}
+
+/// The operations of an edit in a layer, and in an existing cluster. `None` if either is invalid.
+fn operations_of_both(old: &str, new: &str) -> Option<[Vec<String>; 2]> {
+    let operations = |kind: &str| {
+        let [old, new] = [old, new].map(|text| {
+            let c =
+                aic::compile(&project(&text.replace(KIND, kind)), "cluster.aic", <_>::default());
+            (!c.has_errors()).then(|| build_bundle(&c))
+        });
+        Some(rollout::operations(&diff(&old?, &new?)))
+    };
+    Some([operations("extras = [],")?, operations("extras = [], existing = [kubernetes],")?])
+}
+
+/// Stands in a design where the fields go that make it a layer or an existing cluster.
+const KIND: &str = "extras = [limits],";
+
+#[test]
+#[ignore = "slow"]
+fn a_layer_and_an_existing_cluster_have_the_same_operations() {
+    let mut designs = crate::common::files_of("tests/data", "layer");
+    designs.retain(|name, _| ["roce.aic", "server.aic", "training.aic"].contains(&&**name));
+    designs.insert("template".into(), example("layer")["cluster.aic"].clone());
+    let designs = Vec::from_iter(
+        designs
+            .values()
+            .map(|text| text.replacen("kubernetes =", &format!("{KIND} kubernetes ="), 1)),
+    );
+
+    let mut slots = Slots::new();
+    for (base, text) in designs.iter().enumerate() {
+        for block in blocks(&aic::internal::syntax::parse(Default::default(), text).0.items) {
+            let shape = aic::internal::design::catalog::kind(&block.kind.text).unwrap();
+            visit(&mut slots, base, text, shape.name, shape, block);
+        }
+    }
+    // These two fields decide the kind of the bundle.
+    slots.retain(|name, _| !["cluster.extras", "cluster.existing"].contains(&&**name));
+    slots.retain(|name, slots| {
+        let is_stated = slots.iter().any(|slot| slot.value.is_some());
+        is_nightly() || is_stated || xxhash_rust::xxh3::xxh3_64(name.as_bytes()).is_multiple_of(6)
+    });
+
+    let (slots, exceptions) = (Vec::from_iter(slots), parity_exceptions());
+    let results = aic::internal::base::parallel::each(&slots, 2, |(_, slots)| {
+        let slot = slots.iter().find(|slot| slot.value.is_some()).unwrap_or(&slots[0]);
+        let values = candidates(&slot.field.ty, slot.value.as_deref());
+        let edits = values.iter().take(3).map(|value| slot.design.join(value));
+        edits.into_iter().find_map(|new| operations_of_both(&designs[slot.base], &new))
+    });
+
+    let (mut differences, mut with_operations) = (Vec::new(), 0);
+    for ((name, _), both) in slots.iter().zip(results).filter_map(|(slot, it)| Some((slot, it?))) {
+        with_operations += usize::from(!both[0].is_empty());
+        if both[0] != both[1] && !exceptions.contains(name) {
+            differences
+                .push(format!("{name}\n  layer:    {:?}\n  existing: {:?}", both[0], both[1]));
+        }
+    }
+    assert!(differences.is_empty() && with_operations > 20, "{}", differences.join("\n"));
 }
 
 #[test]

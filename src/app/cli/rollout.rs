@@ -79,13 +79,6 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
             );
         }
 
-        if arguments.script && comparison.leads_to_layer() {
-            // A cluster that loses its installer needs another edit than a new layer.
-            return Err("--script calls the bundle's scripts, and a bundle that installs nothing \
-                has none; omit --script to list the steps, and any edit that keeps an earlier \
-                installer. A layer gets scripts with `existing = [kubernetes]`"
-                .into());
-        }
         if arguments.script {
             print_line(rollout::script(&comparison, &new.side()).trim_end())?;
             continue;
@@ -95,10 +88,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
             Format::Json => print_json(&steps)?,
             _ => {
                 let title = format!("{} → {}", old.name, new.name);
-                let text = match comparison.leads_to_layer() {
-                    true => rollout::markdown_of_layer(&steps, &title),
-                    false => rollout::markdown(&steps, &title),
-                };
+                let text = rollout::markdown(&steps, &title);
                 print_line(text.trim_end())?
             }
         };

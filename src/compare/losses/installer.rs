@@ -1,4 +1,4 @@
-//! Finds the change after which the bundle installs nothing.
+//! Finds the change after which the bundle no longer installs Kubernetes.
 
 use super::event::Event;
 use super::facts::{Lost, Topic};
@@ -31,8 +31,7 @@ pub fn loss(old: &World, new: &World) -> Option<Lost> {
         "add `control_plane : managed {}` to the design"
     };
 
-    let mut how =
-        "leaves the bundle, so nothing installs, upgrades or prunes the cluster".to_owned();
+    let mut how = "leaves the bundle, which becomes a layer with only `apply.sh`".to_owned();
     let mut dropped = Vec::new();
     for extra in super::extras::dropped(old, new) {
         // Monitoring has a loss of its own.

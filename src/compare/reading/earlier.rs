@@ -27,6 +27,11 @@ impl Plan {
         self.is_before_0_13()
     }
 
+    /// Whether a person has applied the layer with the commands of its first page.
+    pub(crate) fn is_layer_without_script(&self) -> bool {
+        self.is_layer && self.aic == "0.13"
+    }
+
     fn is_before_0_13(&self) -> bool {
         matches!(&*self.aic, "" | "0.12")
     }

@@ -30,7 +30,7 @@ pub struct Plan {
     pub(crate) dra_devices: Vec<DraDevices>,
     pub(crate) charts: Vec<crate::generate::lower::plan::charts::Chart>,
     pub(crate) admission_plugins: String,
-    /// Whether the bundle installs nothing.
+    /// Whether the bundle is a layer.
     #[serde(rename = "layer")]
     pub(crate) is_layer: bool,
     /// Empty in plans before 0.8.0.

@@ -3,7 +3,7 @@
 use super::operation::{KubectlStep, NodeStep, Operation, ReadyScope};
 use super::platforms::fields;
 use super::stages::Stage;
-use super::{Action, Purpose, Rollout, Task, any_in, select};
+use super::{Action, Rollout, Task, any_in, select};
 use crate::compare::differences::fields::{Field, Step};
 use crate::compare::differences::machines::{MIG_LABEL, MIG_LAYOUTS, repartitioned};
 use crate::compare::impact::hosts::MIG_SWITCHED;
@@ -14,6 +14,7 @@ use crate::k8s::manifests::kinds;
 use crate::language::design::Capability;
 use crate::support::base::folder::Folder;
 use crate::support::base::names::count_of;
+use crate::support::versions::GPU_OPERATOR;
 
 /// The layout without MIG.
 pub(super) const NO_PARTITIONS: &str = "all-disabled";
@@ -87,6 +88,38 @@ pub(super) fn relabel_selected(
 }
 
 impl Rollout<'_> {
+    /// The plugin watches only its node's label. Source: NVIDIA/k8s-device-plugin,
+    /// cmd/config-manager.
+    pub(super) fn restart_device_plugin(&self, change: &Change) -> Option<Action> {
+        let (settings, namespace) = match &*change.file {
+            "kubernetes/gpu/device-plugin-config.yaml" => ("data", change.namespace()?),
+            gpu_values::FILE => {
+                let namespace = self.comparison.work.layer.gpu_operator_namespace.as_deref()?;
+                ("devicePlugin.config.data", namespace)
+            }
+            _ => return None,
+        };
+
+        let is_edited = fields(change).iter().any(|field| field.path.starts_with(settings));
+        let namespace = namespace.to_owned();
+        is_edited.then(|| Action::kubectl(KubectlStep::RestartDevicePlugin { namespace }))
+    }
+
+    /// A layer has its MIG layouts in the values of the chart.
+    fn layouts_in_values(&self) -> Vec<&Change> {
+        select(self.changes(&[Stage::Operators]), |change| {
+            change.file == gpu_values::FILE && fields(change).iter().any(gpu_values::is_of_layouts)
+        })
+    }
+
+    /// Without any layout, the new values would stop the manager that must remove the partitions.
+    fn upgrade_layouts_in_values(&self) -> Option<Action> {
+        let mut layouts = self.after.hosts.iter().filter_map(|host| host.labels.get(MIG_LABEL));
+        let keeps_manager = layouts.any(|layout| layout != NO_PARTITIONS);
+        (self.after.is_layer && keeps_manager && !self.layouts_in_values().is_empty())
+            .then_some(Action::Run(Operation::UpgradeChart(GPU_OPERATOR.name)))
+    }
+
     pub(super) fn changes_mig_labels(&self) -> bool {
         self.changes(&[Stage::Objects]).into_iter().any(|change| layout(change).is_some())
     }
@@ -102,6 +135,9 @@ impl Rollout<'_> {
             task.changes.push(MIG_LAYOUTS.into());
             task.actions.push(self.apply("kubernetes/gpu"));
         }
+        if has_operator && self.gains_nodes() {
+            task.actions.extend(self.upgrade_layouts_in_values());
+        }
         task
     }
 
@@ -113,12 +149,8 @@ impl Rollout<'_> {
             layout(change).is_some() || has_edited_layout && change.file == MIG_LAYOUTS
         });
 
-        // A layer has its layouts in the values of the chart.
-        let in_values = select(self.changes(&[Stage::Operators]), |change| {
-            change.file == gpu_values::FILE && fields(change).iter().any(gpu_values::is_of_layouts)
-        });
         if has_edited_layout || !changes.is_empty() {
-            changes.extend(in_values);
+            changes.extend(self.layouts_in_values());
         }
         let hosts = self.touched(changes.clone());
         let unnamed = self.touched_without_names(&changes);
@@ -134,9 +166,11 @@ impl Rollout<'_> {
         let has_nodes = !hosts.is_empty() || !unnamed.is_empty();
 
         let mut task = Task::new("Partition the GPUs", &changes);
-        task.purpose = Purpose::Partitions;
         if has_nodes && keeps_manager && any_in(&all, Folder::Gpu) {
             task.actions.push(self.apply("kubernetes/gpu"));
+        }
+        if has_nodes {
+            task.actions.extend(self.upgrade_layouts_in_values());
         }
 
         for host in unnamed {
@@ -201,7 +235,6 @@ impl Rollout<'_> {
         let stages = [Stage::Operators, Stage::Objects, Stage::Removal];
         let changes = select(self.changes(&stages), restarts_driver);
         let mut task = Task::new("Restart the GPU driver", &changes);
-        task.purpose = Purpose::Driver;
         task.checks.push(self.ready(ReadyScope::Infrastructure));
 
         // The design does not name the nodes of a cloud, so the script finds them.

@@ -9,8 +9,9 @@ use super::{Action, HOSTS_PER_PLAY, Rollout, Task, names, select};
 use crate::compare::differences::subject::Setting;
 use crate::compare::reading::plan::Host;
 use crate::compare::{Change, ChangeKind, Impact};
+use crate::generate::lower::hosts::site::DELETE_KUBELET_STATE;
 use crate::generate::lower::provision::{self, Role, Step};
-use crate::language::design::Capability;
+use crate::language::design::{Capability, Existing};
 use crate::support::base::bundle_path::{Area, KUBELET_DROP_IN};
 use crate::support::base::compact::{map_of, set_of};
 
@@ -249,12 +250,9 @@ impl<'a> Rollout<'a> {
             self.in_batches(task, &drained, |hosts| {
                 vec![self.configure(hosts, &in_parallel(hosts))]
             });
-        } else if self.after.is_layer {
-            list_files_of_layer(task, &delivery.changes);
-            self.in_batches(task, &drained, |_| Vec::new());
         } else {
             if !running.is_empty() {
-                task.actions.push(self.copy(&running, &delivery.changes));
+                task.actions.extend(self.copy(&running, &delivery.changes));
             }
             self.in_batches(task, &drained, |hosts| self.drain_and_copy(hosts, &delivery.changes));
         }
@@ -265,7 +263,8 @@ impl<'a> Rollout<'a> {
     }
 
     fn drain_and_copy(&self, hosts: &[&Host], changes: &[&Change]) -> Vec<Action> {
-        let mut actions = vec![self.copy(hosts, changes)];
+        let mut actions = self.copy(hosts, changes);
+        actions.extend(self.reset_kubelet_state(changes));
         if changes.iter().any(|change| change.impact == Impact::Reboot) {
             for host in hosts {
                 let reboot = self.for_host(self.after.cluster.profile().reboot, host);
@@ -290,36 +289,43 @@ impl<'a> Rollout<'a> {
         files
     }
 
-    fn copy(&self, hosts: &[&Host], changes: &[&Change]) -> Action {
+    fn copy(&self, hosts: &[&Host], changes: &[&Change]) -> Vec<Action> {
         let pools = set_of(hosts.iter().map(|host| &*host.pool));
         let has_server = hosts.iter().any(|host| self.after.is_server(host));
+        let is_of_site = self.after.has_existing(Existing::Kubernetes);
 
-        let mut files = set_of(changes.iter().map(|change| change.file.clone()));
-        files.retain(|file| match file.strip_prefix("hosts/") {
-            Some(rest) => rest.split('/').next().is_some_and(|pool| pools.contains(pool)),
-            None => has_server,
-        });
+        let (mut applied, mut withdrawn) = (BTreeSet::new(), BTreeSet::new());
+        for change in changes {
+            let is_for_hosts = change.path().pool().map_or(has_server, |pool| pools.contains(pool));
+            // Only the site's installer can undo a setting that the bundle no longer has.
+            let is_withdrawn = is_of_site && change.what == ChangeKind::Removed;
+            let files = if is_withdrawn { &mut withdrawn } else { &mut applied };
+            files.extend(is_for_hosts.then(|| change.file.clone()));
+        }
 
-        let text = format!("apply these files to {}, as hosts/README.md describes:", limit(hosts));
-        Action::Do(text, Vec::from_iter(files))
+        let page = if self.after.is_layer { "README.md" } else { "hosts/README.md" };
+        let lists = [
+            (format!("apply these files to {}, as {page} describes:", limit(hosts)), applied),
+            (format!("take the settings of these files off {}:", limit(hosts)), withdrawn),
+        ];
+        let filled = lists.into_iter().filter(|(_, files)| !files.is_empty());
+        filled.map(|(text, files)| Action::Do(text, Vec::from_iter(files))).collect()
     }
-}
 
-/// One instruction covers all batches, because a layer has no commands for them.
-fn list_files_of_layer(task: &mut Task, changes: &[&Change]) {
-    let (removed, changed): (Vec<&Change>, Vec<&Change>) =
-        changes.iter().partition(|change| change.what == ChangeKind::Removed);
-    let files = |changes: &[&Change]| set_of(changes.iter().map(|change| change.file.clone()));
-    task.ask_for("give these files to your installer, as README.md describes:", files(&changed));
-    task.ask_for("take the settings of these files out of your installer:", files(&removed));
+    /// A kubelet does not start with the state of another policy or of other HugePages. Talos
+    /// deletes that state itself. The bundle's boot script can leave together with its policy.
+    fn reset_kubelet_state(&self, changes: &[&Change]) -> Option<Action> {
+        let changes_kubelet =
+            |change: &&Change| change.file.ends_with(KUBELET_DROP_IN) && stops_pods(change);
+        if self.after.cluster.has(Capability::ImmutableHosts)
+            || !changes.iter().any(changes_kubelet)
+        {
+            return None;
+        }
 
-    let stops_kubelet =
-        |change: &&Change| change.file.ends_with(KUBELET_DROP_IN) && stops_pods(change);
-    if changes.iter().any(stops_kubelet) {
-        task.ask(
-            "if the CPU or memory manager changes, delete its state file in /var/lib/kubelet on \
-            each drained host, before the kubelet starts again",
-        );
+        let text = "on these hosts, stop the kubelet, run this command, and start the kubelet \
+            again unless the host reboots:";
+        Some(Action::Do(text.into(), vec![format!("sudo {DELETE_KUBELET_STATE}")]))
     }
 }
 

@@ -1,54 +1,107 @@
-//! The rollout of a layer, which has no scripts. It keeps the order of the tasks, and says what
-//! each applies, drains and deletes.
+//! What the rollout of a layer needs besides the operations of every bundle: the facts for its
+//! commands, and the steps between a layer and another kind of bundle.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use super::play::Event;
-use super::stages::Stage;
-use super::{Action, Purpose, Rollout, Task, subject};
-use crate::compare::differences::machines::MIG_LABEL;
+use super::operation::{Operation, OwnerCheck, Target};
+use super::{Action, Rollout, Task, commands};
+use crate::compare::differences::machines::{Pair, pairs};
 use crate::compare::impact::gpu_values;
-use crate::compare::{Change, ChangeKind, Impact};
-use crate::support::base::bundle_path::Area;
+use crate::compare::reading::releases::{mark, releases};
+use crate::compare::{Comparison, Side};
 use crate::support::base::folder::Folder;
+use crate::support::versions::GPU_OPERATOR;
+
+/// Empty unless the new bundle is a layer.
+#[derive(Debug, Default)]
+pub(crate) struct LayerWork {
+    /// The value of the label that names the owner.
+    pub(super) mark: String,
+    pub(super) labels_nodes: bool,
+    /// The rows of `install/waits.tsv`.
+    pub(super) waits: Vec<[String; 3]>,
+    /// The keys of the taints whose value changes on a node.
+    pub(super) changed_taints: BTreeSet<String>,
+    pub(super) gpu_operator_namespace: Option<String>,
+    /// The releases of a layer of 0.13, whose commands set no label.
+    unmarked_releases: Vec<Target>,
+}
+
+impl LayerWork {
+    pub fn between(comparison: &Comparison, [old, new]: [&Side; 2]) -> Self {
+        let Comparison { before, after, .. } = comparison;
+        if !after.is_layer {
+            return Self::default();
+        }
+
+        let mut unmarked_releases = Vec::new();
+        if before.is_layer_without_script() {
+            // A chart that Helm only renders has no namespace.
+            for (name, release) in releases(old).iter().filter(|(_, it)| !it.namespace.is_empty()) {
+                unmarked_releases.push(Target::release(&release.namespace, name));
+            }
+        }
+
+        let mut changed_taints = BTreeSet::new();
+        for Pair { old, new } in pairs(before, after) {
+            for (was, is) in
+                old.taints.iter().flat_map(|was| new.taints.iter().map(move |is| (was, is)))
+            {
+                if was.get("key") == is.get("key") && was.get("value") != is.get("value") {
+                    changed_taints.extend(is.get("key").map(str::to_owned));
+                }
+            }
+        }
+
+        Self {
+            mark: mark(new).unwrap_or_default(),
+            labels_nodes: new.labels_nodes(),
+            waits: new.waits(),
+            changed_taints,
+            gpu_operator_namespace: releases(new).remove(GPU_OPERATOR.name).map(|it| it.namespace),
+            unmarked_releases,
+        }
+    }
+}
 
 impl Rollout<'_> {
-    pub(super) fn without_commands(&self, tasks: Vec<Task>) -> Vec<Task> {
-        // Several tasks can name a change, and the first one applies it.
-        let mut pending: BTreeMap<String, Vec<(Stage, &Change)>> = BTreeMap::new();
-        for &(stage, change) in &self.stages {
-            pending.entry(subject(change)).or_default().push((stage, change));
+    /// Replaces each operation with its steps for a layer.
+    pub(super) fn write_for_layer(&self, tasks: &mut Vec<Task>) {
+        let written = |action: Action| match action.operation() {
+            Some(operation) => commands::layer::steps(operation, &self.comparison.work.layer),
+            None => vec![action],
+        };
+
+        for task in tasks.iter_mut() {
+            task.actions =
+                std::mem::take(&mut task.actions).into_iter().flat_map(written).collect();
+            task.checks = std::mem::take(&mut task.checks).into_iter().flat_map(written).collect();
         }
-
-        let mut listed = Vec::new();
-        for mut task in tasks {
-            let first_named = task.changes.iter().filter_map(|name| pending.remove(name));
-            let changes = Vec::from_iter(first_named.flatten());
-
-            // The work of the commands stays between the instructions that surround them.
-            let mut actions = std::mem::take(&mut task.actions);
-            let first_command = actions.iter().position(is_command).unwrap_or(actions.len());
-            let later = actions.split_off(first_command);
-            task.actions.extend(actions.into_iter().filter_map(for_person));
-            task.checks.clear();
-
-            if changes.iter().any(|(stage, _)| *stage == Stage::Workloads) {
-                let writers =
-                    self.old_writers().into_iter().map(|it| it.deployed_name().to_owned());
-                task.ask_for("delete these servers, and wait until their pods are gone:", writers);
-            }
-            add_changes(&mut task, &changes);
-            self.add_drains(&mut task);
-            task.actions.extend(later.into_iter().filter_map(for_person));
-            self.add_adoption(&mut task, &changes);
-            if task.has_work() {
-                listed.push(task);
-            }
-        }
-        listed
+        tasks.retain(Task::has_work);
     }
 
-    /// The first task of a bundle that takes over from a layer, whose objects have no owner.
+    /// The first page of 0.13 also let a site keep its own release, with our values in it. So only
+    /// a person knows whose a release is.
+    pub(super) fn take_over_charts(&self) -> Task {
+        let releases = &self.comparison.work.layer.unmarked_releases;
+        let mut task = Task::new("Give the charts this design's label", &[]);
+        if releases.is_empty() {
+            return task;
+        }
+
+        task.back = "nothing is needed, because only the labels of the releases change";
+        task.ask_for(
+            "confirm that you installed these charts with the commands of the earlier README.md. \
+            If your site manages one, stop, and start again with `--skip-chart NAME`, or with its \
+            name in the variable AIC_SKIP_CHARTS:",
+            releases.iter().map(|release| release.name.clone()),
+        );
+        let check = OwnerCheck { marks: true, unmarked: releases.clone(), ..OwnerCheck::default() };
+        task.run(Operation::CheckOwners(check));
+        task
+    }
+
+    /// The first task of a bundle that takes over from a layer.
     pub(super) fn end_of_layer(&self) -> Option<Task> {
         if !self.before.is_layer || self.after.is_layer {
             return None;
@@ -70,120 +123,16 @@ impl Rollout<'_> {
     }
 
     /// The earlier bundle has applied the objects that the chart of a layer creates.
-    fn add_adoption(&self, task: &mut Task, changes: &[(Stage, &Change)]) {
-        let has_gpu_values = changes.iter().any(|(_, change)| change.file == gpu_values::FILE);
-        if has_gpu_values && self.after.becomes_layer(self.before) {
-            task.note(
-                "Add `--take-ownership` for the GPU Operator, whose chart now creates the \
-                ClusterPolicy and its ConfigMaps. If you keep the release \
-                `node-feature-discovery`, first list `node_feature_discovery` in `existing`.",
-            );
-        }
-    }
+    pub(super) fn pass_policy_to_chart(&self) -> Option<Action> {
+        let mut released = self.comparison.changes.iter().filter(|change| change.is_released);
+        let has_policy = released.any(|change| change.path().is_in(Folder::Gpu));
+        let has_chart = self.comparison.work.layer.gpu_operator_namespace.is_some();
 
-    fn add_drains(&self, task: &mut Task) {
-        let mut batches = Vec::new();
-        let (mut leaving, mut resting) = (Vec::new(), Vec::new());
-        let removed = super::names(&self.leaving);
-        for event in &task.events {
-            match event {
-                Event::Drain(hosts) => batches.push(hosts.join(" ")),
-                Event::Leave(host) if removed.contains(&**host) => leaving.push(host.clone()),
-                Event::Leave(host) => resting.push(host.clone()),
-                Event::Join(_) | Event::Apply | Event::Remove => {}
-            }
-        }
-        task.ask_for("one at a time, drain these hosts, and delete their Nodes:", leaving);
-        task.ask_for("one at a time, drain these hosts, and leave them cordoned:", resting);
-
-        let work = match task.purpose {
-            Purpose::Partitions => format!(
-                "set a changed label {MIG_LABEL} or else delete their MIG manager pods, and \
-                uncordon them after {MIG_LABEL}.state is `success`"
-            ),
-            Purpose::Driver if self.comparison.installs_driver => {
-                "delete their driver pods, and uncordon them after the new pods are ready".into()
-            }
-            _ if task.impact == Impact::Reboot => "change, reboot and uncordon them".into(),
-            _ => "change them, and uncordon those that stay in service".into(),
-        };
-        task.ask_for(&format!("one line at a time, drain these hosts, {work}:"), batches);
-    }
-}
-
-fn is_command(action: &Action) -> bool {
-    matches!(action, Action::Run(_) | Action::Batch(_) | Action::Push { .. })
-}
-
-/// The action, unless it runs a command or belongs to one.
-fn for_person(action: Action) -> Option<Action> {
-    match action {
-        Action::Precondition(inner) => for_person(*inner),
-        Action::Do(..) | Action::Remind(..) | Action::Stop(..) | Action::Lose { .. } => {
-            Some(action)
-        }
-        Action::Run(_) | Action::Note(_) | Action::Batch(_) | Action::Push { .. } => None,
-    }
-}
-
-fn add_changes(task: &mut Task, changes: &[(Stage, &Change)]) {
-    let [mut kept, mut deleted, mut uninstalled, mut recreated, mut charts, mut applied] =
-        std::array::from_fn(|_| BTreeSet::<String>::new());
-
-    for &(stage, change) in changes {
-        let path = change.path();
-        let release = path.release().filter(|name| *name != "olm").map(str::to_owned);
-        let name = release.clone().unwrap_or_else(|| change.deployed_name().to_owned());
-        match stage {
-            Stage::Release => _ = kept.insert(name),
-            Stage::Removal if release.is_some() => _ = uninstalled.insert(name),
-            Stage::Removal => _ = deleted.insert(name),
-            Stage::Operators if !path.is_under(Area::Install) || release.is_some() => {
-                charts.insert(name);
-            }
-            // It only lists the directories.
-            _ if change.file == "kubernetes/kustomization.yaml" => {}
-            // The drain of each node comes before its new layout.
-            Stage::Objects if path.is_in(Folder::Nodes) && task.purpose == Purpose::Partitions => {}
-            Stage::Objects | Stage::Workloads | Stage::Operators | Stage::Platform => {
-                let is_immutable =
-                    matches!(change.disruption(), Impact::Recreate | Impact::JobRestart);
-                if change.is_gone() {
-                    deleted.insert(name);
-                } else if is_immutable && change.id().is_some() && !is_new(change) {
-                    recreated.insert(name);
-                }
-                applied.insert(unit(change));
-            }
-            _ => {}
-        }
-    }
-
-    task.ask_for(
-        "leave these as they are, and uninstall nothing. The bundle no longer has them:",
-        kept,
-    );
-    task.ask_for(
-        "install or upgrade these charts, with the version and the values in README.md:",
-        charts,
-    );
-    task.ask_for("delete these objects, whose update the API server refuses:", recreated);
-    task.ask_for("apply these, as README.md shows:", applied);
-    task.ask_for("delete these objects:", deleted);
-    task.ask_for("uninstall these charts, unless others use them:", uninstalled);
-}
-
-fn is_new(change: &Change) -> bool {
-    matches!(change.what, ChangeKind::Added { .. })
-}
-
-/// The directory or the script that applies a change.
-fn unit(change: &Change) -> String {
-    let path = change.path();
-    match (path.folder(), path.workload()) {
-        (Some(Folder::Nodes), _) if change.object.is_some() => "kubernetes/nodes/apply.sh".into(),
-        (Some(Folder::Nodes) | None, _) => change.file.clone(),
-        (Some(folder), Some(workload)) => format!("kubernetes/{folder}/{workload}"),
-        (Some(folder), None) => format!("kubernetes/{folder}"),
+        let text = "upgrade the GPU Operator once yourself, with the values in install/ and with \
+            `--take-ownership`, because its chart now creates the ClusterPolicy and its \
+            ConfigMaps. If you keep the release `node-feature-discovery`, first list \
+            `node_feature_discovery` in `existing`";
+        (self.after.becomes_layer(self.before) && has_policy && has_chart)
+            .then(|| Action::instruction(text))
     }
 }

@@ -22,22 +22,11 @@ const ANSIBLE: &str = "Give Ansible your settings first:\n\n```sh\nexport \
 
 /// Renders the steps as Markdown.
 pub fn markdown(steps: &[Step], title: &str) -> String {
-    render(steps, title, START)
-}
-
-#[cfg(not(target_arch = "wasm32"))]
-pub(crate) fn of_layer(steps: &[Step], title: &str) -> String {
-    const START: &str = "Run `aic build`, then take these steps in order. The bundle installs \
-        nothing, so it has no script for them.";
-    render(steps, title, START)
-}
-
-fn render(steps: &[Step], title: &str, introduction: &str) -> String {
     let mut out = format!("# {title}\n");
     if steps.is_empty() {
         return out + "\nNo action is required.\n";
     }
-    let _ = writeln!(out, "\n{introduction}");
+    let _ = writeln!(out, "\n{START}");
     if steps.iter().any(|step| step.uses_ansible) {
         let _ = writeln!(out, "\n{ANSIBLE}");
     }

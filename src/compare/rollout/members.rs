@@ -13,7 +13,7 @@ use crate::compare::{Change, ChangeKind, Impact};
 use crate::generate::lower::kubernetes::API_POLICY;
 use crate::k8s::manifests::kinds;
 use crate::language::design::Capability;
-use crate::language::design::HostRole;
+use crate::language::design::{Existing, HostRole};
 use crate::support::base::compact::{IntoSet as _, Order as _, set_of};
 use crate::support::base::folder::Folder;
 use crate::support::base::names::count_of;
@@ -39,7 +39,10 @@ fn size_of_pool(plan: &Plan, other: &Plan, name: &str) -> usize {
 
 impl<'a> Rollout<'a> {
     fn on_unnamed_node(&self, step: NodeStep, Host { name, pool, .. }: &Host) -> Action {
-        let command = super::commands::on_nodes(&step);
+        let command = match self.after.is_layer {
+            true => super::commands::site_nodes::without_name(&step).to_owned(),
+            false => super::commands::on_nodes(&step),
+        };
         Action::instruction(format!(
             "run `{command} NODE` for the node of pool {pool} that the design calls {name}"
         ))
@@ -443,7 +446,10 @@ impl<'a> Rollout<'a> {
         {
             actions.extend(self.for_host(procedure, host));
         }
-        actions.extend(self.for_host(profile.reset, host));
+        // The bundle has not installed the hosts of an existing cluster.
+        if !self.before.has_existing(Existing::Kubernetes) {
+            actions.extend(self.for_host(profile.reset, host));
+        }
         actions.push(Action::on_nodes(NodeStep::Forget, &[host]));
         actions
     }

@@ -2,8 +2,9 @@
 //!
 //! `stages` sorts the changes. `members`, `hosts`, `network` and `objects` turn them into typed
 //! tasks. `play` tries them against the pods of the plans, and `room` adds what they need to
-//! finish. `effects` says what each task does to the cluster. `markdown` and `script` render the
-//! result, and `forecast` sums it up for a review.
+//! finish. `effects` says what each task does to the cluster. `commands` writes the operations for
+//! the kind of bundle, `markdown` and `script` arrange the result, and `forecast` sums it up for a
+//! review.
 
 mod addons;
 mod availability;
@@ -61,8 +62,6 @@ use serde::Serialize;
 
 pub(crate) use forecast::Forecast;
 pub use markdown::markdown;
-#[cfg(not(target_arch = "wasm32"))]
-pub(crate) use markdown::of_layer as markdown_of_layer;
 pub(super) use play::Servers;
 #[cfg_attr(
     target_arch = "wasm32",
@@ -234,8 +233,6 @@ enum Drainer {
 #[derive(Clone, Copy, PartialEq)]
 enum Purpose {
     MakeRoom,
-    Partitions,
-    Driver,
     Other,
 }
 
@@ -501,4 +498,13 @@ pub fn steps(comparison: &Comparison) -> Vec<Step> {
         back: task.back.to_owned(),
     };
     Rollout::new(comparison).tasks().into_iter().map(step).collect()
+}
+
+/// The operations of a rollout in order, as a bundle with all scripts would run them. Unlike the
+/// steps, they do not depend on the kind of bundle.
+pub fn operations(comparison: &Comparison) -> Vec<String> {
+    let rollout = Rollout::new(comparison);
+    let (tasks, _) = rollout.played_tasks();
+    let actions = tasks.iter().flat_map(|task| task.actions.iter().chain(&task.checks));
+    actions.filter_map(Action::operation).map(commands::command).collect()
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::claims::ClaimUser;
 use super::gpus::restarts_driver;
-use super::operation::{Deletion, KubectlStep, Operation, ReadyScope, Target};
+use super::operation::{Deletion, Operation, ReadyScope, Target};
 use crate::compare::{Change, ChangeKind, Impact};
 
 use crate::compare::impact::storage::RETAINED;
@@ -191,7 +191,8 @@ impl<'a> Rollout<'a> {
         if changes.iter().any(|change| change.file == "kubernetes/gpu/partition-profiles.yaml") {
             task.ask(format!("on each AMD node whose profile changes, {AMD_PARTITIONING}"));
         }
-        task.actions.extend(changes.iter().copied().filter_map(restart_device_plugin));
+        task.actions
+            .extend(changes.iter().copied().filter_map(|it| self.restart_device_plugin(it)));
         if late.is_empty() {
             task.actions.extend(self.certificate_renewals());
         }
@@ -392,18 +393,6 @@ impl<'a> Rollout<'a> {
     }
 }
 
-/// The plugin watches only its node's label. Source: NVIDIA/k8s-device-plugin, cmd/config-manager.
-fn restart_device_plugin(change: &Change) -> Option<Action> {
-    let is_edited = change.file == "kubernetes/gpu/device-plugin-config.yaml"
-        && super::platforms::fields(change).iter().any(|field| field.path.starts_with("data"));
-    if !is_edited {
-        return None;
-    }
-
-    let namespace = change.namespace()?.to_owned();
-    Some(Action::kubectl(KubectlStep::RestartDevicePlugin { namespace }))
-}
-
 pub(super) fn is_recreated(change: &Change) -> bool {
     change.disruption() == Impact::Recreate
         && change.path().is_under(Area::Kubernetes)
@@ -420,7 +409,8 @@ fn deletions_to_recreate(changes: &[&Change]) -> Vec<Action> {
                 `--wait=false`, and then the pods that mount it"
             ))
         }));
-        actions.extend(delete(change));
+        let deletion = deletion(change).map(|it| Deletion { is_created_again: true, ..it });
+        actions.extend(deletion.map(|deletion| Action::Run(Operation::Delete(deletion))));
     }
     actions
 }

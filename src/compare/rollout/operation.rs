@@ -65,6 +65,10 @@ pub(super) enum Operation {
     },
     /// Installs or upgrades the charts, and applies all objects except the workloads.
     InstallCharts,
+    /// Upgrades one chart of a layer, whose values have what other bundles apply as objects.
+    UpgradeChart(&'static str),
+    /// Sets the taints that a layer states.
+    SetTaints,
     /// Runs the jobs and awaits the Secrets that these workload directories need.
     Prepare(Vec<String>),
     Delete(Deletion),
@@ -158,11 +162,13 @@ pub(super) struct Deletion {
     /// For a namespace, the deployed objects that only go with it.
     pub contents: Vec<Target>,
     pub awaits_dependents: bool,
+    /// Whether a later step applies an object of the same name.
+    pub is_created_again: bool,
 }
 
 impl Deletion {
     pub fn new(target: Target) -> Self {
-        Self { target, contents: Vec::new(), awaits_dependents: false }
+        Self { target, contents: Vec::new(), awaits_dependents: false, is_created_again: false }
     }
 }
 

@@ -55,6 +55,7 @@ impl Rollout<'_> {
                 self.driver_before_workloads(),
                 self.prerequisites(),
                 self.mirror(),
+                self.take_over_charts(),
                 self.plan(),
                 Task { purpose: Purpose::MakeRoom, ..Task::new("Make room", &[]) },
                 self.release(),
@@ -238,10 +239,10 @@ impl Rollout<'_> {
     /// The tasks for printing. Each starts with its effects.
     pub(super) fn tasks(&self) -> Vec<Task> {
         let (mut tasks, _) = self.played_tasks();
-        if self.after.is_layer {
-            tasks = self.without_commands(tasks);
-        }
         super::owners::declare_applied(&mut tasks);
+        if self.after.is_layer {
+            self.write_for_layer(&mut tasks);
+        }
         tasks.splice(..0, self.end_of_layer());
 
         for task in &mut tasks {

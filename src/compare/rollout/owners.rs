@@ -177,8 +177,12 @@ impl Rollout<'_> {
 
         let mut task = Task::new(format!("Release what stays in the cluster{when}"), &changes);
         task.impact = Impact::None;
-        task.back = "revert the design, and run install/install.sh with `--adopt` for each object";
+        task.back = match self.after.is_layer {
+            true => "revert the design, and apply its bundle with `--adopt` for each object",
+            false => "revert the design, and run install/install.sh with `--adopt` for each object",
+        };
         task.actions.extend(self.release_command());
+        task.actions.extend(self.pass_policy_to_chart());
 
         if changes.iter().any(|change| change.path().release() == Some("kueue")) {
             task.ask(

@@ -10,7 +10,7 @@ use crate::compare::differences::fields::Step;
 use crate::compare::differences::needs;
 use crate::compare::{ChangeKind, Side};
 use crate::generate::lower::install::inventory;
-use crate::generate::lower::needs::{CHECKED_DRIVER, DEVICES, HOST_DRIVER, Need};
+use crate::generate::lower::needs::{CHECKED_DRIVER, DEVICES, HOST_DRIVER, HOST_SETTINGS, Need};
 use crate::language::design::Existing;
 use crate::support::base::bundle_path::BundlePath;
 use crate::support::base::compact::{map_of, set_of};
@@ -202,7 +202,10 @@ impl Rollout<'_> {
         };
         // A new driver has a step of its own, with drains.
         let is_driver = |text: &str| text.contains(CHECKED_DRIVER) || text.contains(HOST_DRIVER);
-        task.ask_for(text, changed.iter().filter(|text| !is_driver(text)).cloned());
+        // So have the settings of hosts that already run.
+        let is_setting = |text: &str| self.joining.is_empty() && text.contains(HOST_SETTINGS);
+        let has_own_step = |text: &str| is_driver(text) || is_setting(text);
+        task.ask_for(text, changed.iter().filter(|text| !has_own_step(text)).cloned());
 
         let drivers = &self.comparison.work.prerequisites.drivers;
         task.ask_for(

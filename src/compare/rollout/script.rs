@@ -27,8 +27,34 @@ pub(crate) fn script(comparison: &Comparison, new: &Side) -> String {
         "cluster={cluster}\nplan={id:016x}\nchecksum={checksum}\nchanged_files() {{ cat \
         /dev/null{files}; }}"
     );
-    include_str!("script.sh").replace("# @PLAN@", &head) + &body + "\ncomplete_rollout\n"
+    let option = if comparison.after.is_layer { SKIP_CHART } else { SKIP_DOWN };
+    let frame = include_str!("script.sh")
+        .replace("@OPTION@", option.usage)
+        .replace("@HELP@", option.help)
+        .replace("# @CASE@", option.case)
+        .replace("# @PLAN@", &head);
+    frame + &body + "\ncomplete_rollout\n"
 }
+
+/// An option that only one kind of bundle can honor.
+struct BundleOption {
+    usage: &'static str,
+    help: &'static str,
+    case: &'static str,
+}
+
+const SKIP_DOWN: BundleOption = BundleOption {
+    usage: "--skip-down HOST",
+    help: "--skip-down  Leave out a host that went down in the middle of its batch.",
+    case: r#"--skip-down) down_hosts="$down_hosts ${2:?needs a host}" && shift ;;"#,
+};
+
+const SKIP_CHART: BundleOption = BundleOption {
+    usage: "--skip-chart NAME",
+    help: "--skip-chart  Leave out a chart that you install yourself.",
+    case: "--skip-chart) \
+        export AIC_SKIP_CHARTS=\"${AIC_SKIP_CHARTS:-} ${2:?needs a chart}\" && shift ;;",
+};
 
 /// Renders the tasks. Action numbers continue across tasks, so that a second run can skip the
 /// finished actions.

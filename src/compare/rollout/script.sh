@@ -2,9 +2,9 @@
 # Applies a change to a running cluster. It asks before each disruptive step, and stops at the first
 # failure. Run it again to resume.
 #
-# Usage: sh rollout.sh [--yes] [--adopt OBJECT] [--skip CHECK] [--skip-down HOST] [BUNDLE]
+# Usage: sh rollout.sh [--yes] [--adopt OBJECT] [--skip CHECK] [@OPTION@] [BUNDLE]
 #   --yes   Do not ask before losses and disruptive steps. Work by hand and a fence still need an answer.
-#   --skip-down  Leave out a host that went down in the middle of its batch.
+#   @HELP@
 #   BUNDLE  The directory of the new bundle. The default is build.
 # The playbooks read ANSIBLE_INVENTORY, ANSIBLE_REMOTE_USER and ANSIBLE_BECOME_ASK_PASS.
 # shellcheck disable=SC2016 # Instructions contain backticks.
@@ -22,7 +22,7 @@ while [ $# -gt 0 ]; do
   case $1 in
     --adopt) export AIC_ADOPT="${AIC_ADOPT:-} ${2:?needs an object}" && shift ;;
     --skip) export AIC_SKIP_CHECKS="${AIC_SKIP_CHECKS:-} ${2:?needs a check}" && shift ;;
-    --skip-down) down_hosts="$down_hosts ${2:?needs a host}" && shift ;;
+    # @CASE@
     --yes)
       yes=yes
       export AIC_CONFIRM="$cluster"

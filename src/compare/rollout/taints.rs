@@ -37,12 +37,18 @@ impl<'a> Rollout<'a> {
         [removed, added]
     }
 
+    /// In an existing cluster, the design only describes the taints. `apply.sh` sets a layer's.
+    fn has_taints_of_site(&self) -> bool {
+        let stays_layer = self.before.is_layer && self.after.is_layer;
+        self.after.has_existing(Existing::Kubernetes) && !stays_layer
+    }
+
     /// Comes early, because the pods of a leaving host may need these nodes, and because the new
     /// objects lack the tolerations.
     pub(super) fn remove_taints(&self) -> Task {
         let [removed, _] = self.changed_taints();
         let mut task = Task::new("Remove taints", &[]);
-        if self.after.has_existing(Existing::Kubernetes) {
+        if self.has_taints_of_site() {
             task.ask_for("remove these taints, which new pods do not tolerate:", by_pool(&removed));
         } else if !self.after.cluster.has(Capability::Cloud) {
             for ([key, effect], hosts) in removed {
@@ -89,8 +95,11 @@ impl<'a> Rollout<'a> {
             task.effects.extend(Effect::of_hosts(Rank::Risk, &text, listed_names(hosts)));
         }
 
-        if self.after.has_existing(Existing::Kubernetes) {
+        let has_new_values = !self.comparison.work.layer.changed_taints.is_empty();
+        if self.has_taints_of_site() {
             task.ask_for("set these taints, unless the nodes have them:", by_pool(&added));
+        } else if self.after.is_layer && (!added.is_empty() || has_new_values) {
+            task.run(Operation::SetTaints);
         }
         if !added.is_empty() && self.comparison.work.addon_steps.has_local_metrics {
             task.ask(

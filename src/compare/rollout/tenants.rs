@@ -163,10 +163,16 @@ impl<'a> Rollout<'a> {
         }
 
         task.actions.push(Action::Run(Operation::ListRefused));
-        task.ask(
-            "check the list above: running pods stay, but a listed workload cannot create \
-            new ones",
-        );
+        task.ask(match self.after.is_layer {
+            true => {
+                "check that the users' own workloads meet the new policy: running pods stay, \
+                but a refused workload cannot create new ones"
+            }
+            false => {
+                "check the list above: running pods stay, but a listed workload cannot \
+                create new ones"
+            }
+        });
         if !self.has_gitops() {
             task.actions.push(Action::apply(POLICY_FILE));
         }

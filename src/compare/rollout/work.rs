@@ -7,6 +7,7 @@ use super::claims::ClaimUser;
 use super::early::{RailAgents, address_holders};
 use super::eks::EksSteps;
 use super::labels::LabelSteps;
+use super::layer::LayerWork;
 use super::network::wider_subnets;
 use super::owners::OldReleases;
 use super::platforms::unmirrored;
@@ -39,6 +40,7 @@ pub(crate) struct Work {
     /// Whether the new bundle has the script that labels nodes.
     pub(super) labels_nodes: bool,
     pub(super) label_steps: LabelSteps,
+    pub(super) layer: LayerWork,
     pub(super) addon_steps: AddonSteps,
     pub(super) old_releases: OldReleases,
     /// Whether the Flux Kustomizations of the new bundle have a prefix.
@@ -70,6 +72,7 @@ impl Work {
             host_networks: host_networks::changes(sides, &comparison.before),
             labels_nodes: sides[1].labels_nodes(),
             label_steps: LabelSteps::between(comparison, sides),
+            layer: LayerWork::between(comparison, sides),
             addon_steps: AddonSteps::between(comparison, sides),
             old_releases: OldReleases::between(comparison, sides),
             has_prefixed_units: gitops::has_prefix(sides[1]),

@@ -8,7 +8,7 @@ pub(crate) mod artifacts;
 pub(crate) mod acceptance;
 mod control_plane;
 mod distributions;
-mod hosts;
+pub(crate) mod hosts;
 pub(crate) mod install;
 pub mod kubernetes;
 pub mod network;
@@ -138,7 +138,9 @@ pub(crate) fn patched(c: &Compilation) -> (Artifacts, patches::Applied) {
     // The scripts and their tables.
     artifacts.text(needs::PATH, needs.table());
     let install_plan = install_plan.map(|plan| plan.write(effects.clone(), &mut artifacts));
-    if !cluster.is_layer {
+    if cluster.is_layer {
+        install::layer::lower(c, &needs.objects_of_user(), &mut artifacts);
+    } else {
         ready::lower(c, &needs.required, &mut artifacts);
     }
 

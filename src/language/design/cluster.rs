@@ -118,7 +118,7 @@ shape! {
         /// The hosts of the mirrors without TLS. `mirror` and `registry_mirrors` have no scheme.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         http_mirrors: Vec<String> = |_| Vec::new();
-        /// Whether the bundle installs nothing, because the design has no control plane, cloud or
+        /// Whether the user installs Kubernetes, because the design has no control plane, cloud or
         /// existing cluster. It configures the GPU layer of a cluster that the site installs.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         is_layer: bool = |_| false;
@@ -362,7 +362,7 @@ impl Pods {
 
 shape! {
     ControlPlane = "control_plane", "The hosts that run the API servers and etcd. In a cloud, use \
-        `control_plane : managed`. Without one, the bundle installs nothing." {
+        `control_plane : managed`. Without one, you install Kubernetes yourself." {
         filled hosts: Several<Host>,
             "Control-plane hosts. Use an odd number. Required unless the control plane is \
             `managed`.";

@@ -1,5 +1,5 @@
 use crate::language::design::{
-    Capability, Cluster, Component, Design, Existing, Extra, Family, Gitops, Pool, Suggest as _,
+    Capability, Cluster, Component, Design, Existing, Family, Gitops, Pool, Suggest as _,
 };
 use crate::plan::addons::validate::{is_plain, is_repository};
 use crate::rules::{Case, report_first};
@@ -47,21 +47,17 @@ fn check(cx: &Context, report: &mut Report) {
     }
 }
 
-/// A layer has none of the scripts with which the bundle sets up a GitOps tool or runs its tests.
+/// A layer has none of the scripts with which the bundle sets up a GitOps tool.
 fn needs_installer(cluster: &Cluster) -> Option<Diagnostic> {
-    let (field, subject) = if cluster.gitops != Gitops::None {
-        ("gitops", "`gitops`")
-    } else if cluster.allowed_extras().contains(&Extra::Acceptance) {
-        ("extras", "the extra `acceptance`")
-    } else {
+    if cluster.gitops == Gitops::None {
         return None;
-    };
+    }
 
     let existing = Vec::from_iter(cluster.components_of_site().into_iter().map(Existing::as_str));
     let edit = cluster.at.edit("existing", format!("[{}]", existing.join(", ")));
     Some(
-        RULE.diagnostic(format!("{subject} needs the installer, but this bundle installs nothing"))
-            .at(cluster.at.field(field), "here")
+        RULE.diagnostic("`gitops` needs the installer, but this bundle is a layer")
+            .at(cluster.at.field("gitops"), "here")
             .why("the design has no `control_plane`, no cloud and no existing cluster")
             .suggest(edit.noting("the bundle then installs the charts"))
             .or("add `control_plane : managed {}`, which also installs the hosts")

@@ -31,7 +31,8 @@ const DERIVED: [&str; 15] = [
 ];
 
 /// Playbooks, scripts and tests that only an administrator runs. Their inputs are compared instead.
-const TOOLS: [&str; 21] = [
+const TOOLS: [&str; 25] = [
+    "apply.sh",
     "users/",
     "ansible/",
     "acceptance/",
@@ -41,12 +42,15 @@ const TOOLS: [&str; 21] = [
     "install/dependents.sh",
     "install/dry-run.sh",
     "install/gate.sh",
+    "install/helm.sh",
     "install/install.sh",
     "install/keep-secret.sh",
+    "install/manifests.sh",
     "install/needs.sh",
     "install/objects.tmpl",
     "install/operate.sh",
     "install/owned.sh",
+    "install/owners.sh",
     "install/plan.sh",
     "install/ready.sh",
     "install/replicas.sh",

@@ -22,7 +22,7 @@ pub fn summary(c: &Compilation, dir: &Path, written: Written, files: usize) -> S
     if d.cluster.is_layer {
         lines.push(format!(
             "{}, because the design has no `control_plane`.",
-            pages::layer::INSTALLS_NOTHING
+            pages::layer::INSTALLS_NO_CLUSTER
         ));
     }
     lines.push(cluster_line(c));

@@ -1,7 +1,9 @@
 //! Writes the operations of a rollout as shell commands. No other module writes or reads them.
 
 pub(super) mod kubectl;
+pub(super) mod layer;
 mod scripts;
+pub(super) mod site_nodes;
 
 pub(super) use scripts::{command, on_nodes};
 

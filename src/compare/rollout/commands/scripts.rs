@@ -7,6 +7,7 @@ use crate::compare::rollout::operation::{
     Deletion, NodeStep, Operation, OwnerCheck, ReadyScope, StorageStep,
 };
 use crate::generate::lower::install::replicas;
+use crate::generate::lower::kubernetes::nodes::TAINTS;
 use crate::support::base::escape::shell_word;
 
 /// It checks the owner of each object that it changes.
@@ -20,7 +21,10 @@ pub(in crate::compare::rollout) fn command(operation: &Operation) -> String {
         Operation::Apply { unit, forces } => {
             format!("{OWNED} apply{}{}", arguments([unit]), option(*forces, "--force-conflicts"))
         }
-        Operation::InstallCharts => "sh install/install.sh --yes --no-workloads --no-wait".into(),
+        Operation::InstallCharts | Operation::UpgradeChart(_) => {
+            "sh install/install.sh --yes --no-workloads --no-wait".into()
+        }
+        Operation::SetTaints => format!("sh {TAINTS}"),
         Operation::Prepare(directories) => format!("{OWNED} prepare{}", arguments(directories)),
         Operation::Delete(Deletion { target, contents, awaits_dependents, .. }) => {
             let targets = arguments([target].into_iter().chain(contents));

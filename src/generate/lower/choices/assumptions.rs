@@ -386,11 +386,9 @@ impl Assumptions<'_> {
             let is_scheduler = component == Existing::Scheduler;
             let component =
                 if is_scheduler { cluster.scheduler.to_string() } else { component.to_string() };
-            let fact = match cluster.is_layer {
-                true => format!("Your `{component}` gets the bundle's values and objects"),
-                false => format!("The cluster has no `{component}`, so the bundle installs it"),
-            };
-            self.add(fact, format!("`existing` in `cluster {}`", cluster.name));
+            let fact = format!("The cluster has no `{component}`, so the bundle installs it");
+            let word = if is_scheduler { "`scheduler` among " } else { "" };
+            self.add(fact, format!("{word}`existing` in `cluster {}`", cluster.name));
         }
     }
 

@@ -8,6 +8,8 @@ use super::tsv;
 use crate::generate::Compilation;
 use crate::generate::lower::artifacts::is_job;
 use crate::generate::lower::artifacts::owner;
+use crate::generate::lower::kubernetes::nodes;
+use crate::language::design::Existing;
 use crate::plan::addons::Release;
 use crate::plan::addons::operators::{self, Wave};
 use crate::support::base::folder::Folder;
@@ -92,7 +94,7 @@ impl Entry {
 }
 
 pub(crate) const SCRIPT: &str = "script";
-/// Whoever follows the first page of a layer.
+/// `apply.sh` of a layer, unless the site skips the chart.
 pub(crate) const SITE: &str = "site";
 const CONTROLLER: &str = "controller";
 
@@ -161,8 +163,37 @@ pub(super) fn lower(c: &Compilation, order: &Order, artifacts: &mut Artifacts) {
         for entry in entries.iter_mut().filter(|entry| entry.installer == SCRIPT) {
             entry.installer = SITE.into();
         }
+        entries.extend(taints(c));
+        name_configured_operators(order, &mut entries);
     }
     artifacts.text(PATH, write(entries));
+}
+
+/// The taints that `kubernetes/nodes/taints.sh` sets, for the check that it overwrites none.
+fn taints(c: &Compilation) -> Vec<Entry> {
+    let mut entries = Vec::new();
+    for (id, pool) in nodes::pools_with_stated_taints(&c.design) {
+        for taint in &c.nodes.taints[id] {
+            let role = format!("pool:{}", pool.name);
+            entries.push(Entry { role, ..Entry::new("taint", &taint.text(), SITE) });
+        }
+    }
+    entries
+}
+
+/// These directories leave the bundle if their operator is `existing`, which the check advises.
+fn name_configured_operators(order: &Order, entries: &mut [Entry]) {
+    let words = [
+        (Folder::Gpu, Existing::GpuOperator),
+        (Folder::Network, Existing::NetworkOperator),
+        (Folder::Rails, Existing::NetworkOperator),
+    ];
+    for (folder, word) in words.into_iter().filter(|(folder, _)| order.has(*folder)) {
+        let name = format!("kubernetes/{folder}");
+        for entry in entries.iter_mut().filter(|entry| entry.name == name) {
+            entry.existing = word.to_string();
+        }
+    }
 }
 
 fn directory(order: &Order, folder: Folder, installer: &str) -> Entry {

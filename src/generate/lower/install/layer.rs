@@ -1,12 +1,12 @@
-//! The commands with which a person applies a layer. They follow the order of `install.sh`, and
-//! need only kubectl and Helm.
+//! Generates `apply.sh`, the one script of a layer. It follows the order of `install.sh`, and needs
+//! only kubectl and Helm.
 
 use std::collections::BTreeSet;
 
 use super::order::{self, Order, Step};
+use super::replicas;
 use crate::generate::Compilation;
 use crate::generate::lower::Artifacts;
-use crate::generate::lower::artifacts::waits::Awaited;
 use crate::generate::lower::kubernetes::{namespaces, nodes};
 use crate::generate::lower::object::Document;
 use crate::k8s::manifests::tree::Tree as _;
@@ -14,16 +14,33 @@ use crate::language::design::devices::Gpus;
 use crate::language::design::{GpuVendor, WorkloadId};
 use crate::plan::addons::Release;
 use crate::plan::addons::operators::gpu_operator;
+use crate::plan::objects::owners::{self, Treatment};
 use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
-/// The lines of a shell script that runs in the bundle's directory. `secrets` has the commands that
-/// create the user's Secrets.
-pub(in crate::generate::lower) fn commands(
+pub(crate) const SCRIPT: &str = "apply.sh";
+pub(crate) const OWNER_CHECK: &str = "install/owners.sh";
+
+/// The files that only `apply.sh` and its check read.
+pub(super) const LIBRARIES: [(&str, &str); 2] = [
+    ("install/helm.sh", include_str!("helm.sh")),
+    ("install/manifests.sh", include_str!("manifests.sh")),
+];
+
+/// A Secret or a ConfigMap whose contents only the user has.
+pub(in crate::generate::lower) struct UsersObject<'a> {
+    pub resource: &'a str,
+    pub namespace: &'a str,
+    pub name: &'a str,
+    /// The command that creates it.
+    pub command: &'a str,
+}
+
+pub(in crate::generate::lower) fn lower(
     c: &Compilation,
-    artifacts: &Artifacts,
-    secrets: &[&str],
-) -> Vec<String> {
+    required: &[UsersObject],
+    artifacts: &mut Artifacts,
+) {
     let order = Order::new(c, artifacts);
     let mut commands = Commands { c, artifacts, order: &order, lines: Vec::new() };
 
@@ -32,7 +49,7 @@ pub(in crate::generate::lower) fn commands(
     if order.has(Folder::Namespaces) {
         commands.apply_folder(Folder::Namespaces);
     }
-    commands.ask_for_secrets(secrets);
+    commands.require(required);
 
     for step in order.infrastructure_steps() {
         match step {
@@ -43,7 +60,9 @@ pub(in crate::generate::lower) fn commands(
         }
     }
     commands.apply_workloads();
-    commands.lines
+
+    let script = format!("{}\n{}\n", include_str!("apply.sh"), commands.lines.join("\n"));
+    artifacts.text(SCRIPT, script);
 }
 
 struct Commands<'a> {
@@ -58,52 +77,49 @@ impl Commands<'_> {
         self.lines.push(command.into());
     }
 
+    /// Runs a command, unless `--only` selects one chart.
+    fn run_in_full(&mut self, command: &str) {
+        self.run(format!("is_partial || {command}"));
+    }
+
     fn apply(&mut self, directory: &str) {
-        self.run(format!("kubectl apply --server-side -k {directory}"));
+        self.run(format!("apply {directory}"));
     }
 
     fn label_and_taint_nodes(&mut self) {
         if self.order.labels_nodes {
-            self.run("sh kubernetes/nodes/apply.sh");
+            self.run_in_full("sh kubernetes/nodes/apply.sh");
         }
         if self.artifacts.files.contains_key(nodes::TAINTS) {
-            self.run(format!("sh {}", nodes::TAINTS));
+            self.run_in_full(&format!("sh {}", nodes::TAINTS));
         }
     }
 
     /// Helm sets no labels on the namespaces that it creates.
     fn create_namespaces_of_charts(&mut self) {
-        let mut labelled: Vec<(String, Vec<String>)> = Vec::new();
         for namespace in namespaces::of_charts(self.c, self.artifacts) {
-            let name = namespace.value["metadata"].string_of("name").to_owned();
-            if name != "default" {
-                self.run(format!("kubectl create namespace {name}"));
-            }
+            let name = namespace.value["metadata"].string_of("name");
+            let users = self.c.addons.releases.iter().filter(|release| release.namespace() == name);
+            let charts = Vec::from_iter(users.map(|release| &*release.chart.name)).join(",");
 
-            let labels = needed_labels(&namespace);
-            match labelled.iter_mut().find(|(known, _)| *known == labels) {
-                Some((_, names)) => names.push(name),
-                None if labels.is_empty() => {}
-                None => labelled.push((labels, vec![name])),
-            }
-        }
-
-        for (labels, names) in labelled {
-            self.run(format!("kubectl label namespace {} {labels}", names.join(" ")));
+            let line =
+                format!("namespace {name} {} {}", shell_word(&charts), needed_labels(&namespace));
+            self.run(line.trim_end());
         }
     }
 
-    /// Only the user has the contents, so these commands are comments.
-    fn ask_for_secrets(&mut self, secrets: &[&str]) {
-        for command in secrets {
+    /// The namespaces exist by now, so the user can create the objects and start again.
+    fn require(&mut self, objects: &[UsersObject]) {
+        for UsersObject { resource, namespace, name, command } in objects {
             let command = command.replace(char::is_control, " ");
-            self.run(format!("# Now, unless it exists: {command}"));
+            let words = [*resource, namespace, name, &command].map(shell_word);
+            self.run(format!("require {}", words.join(" ")));
         }
     }
 
     fn apply_folder(&mut self, folder: Folder) {
         for wait in &self.order.folders[&folder].before {
-            self.run(format!("kubectl {wait}"));
+            self.run_in_full(&format!("kubectl {wait}"));
         }
         self.apply(&format!("kubernetes/{folder}"));
 
@@ -116,7 +132,7 @@ impl Commands<'_> {
         for (index, directory) in self.order.catalog_directories().iter().enumerate() {
             self.apply(&directory.path);
             if index == 0 {
-                self.run(order::SUBSCRIBED);
+                self.run_in_full(order::SUBSCRIBED);
             }
         }
     }
@@ -128,7 +144,8 @@ impl Commands<'_> {
             let overlay = format!("install/{name}");
             let is_patched = self.artifacts.has_path(&format!("{overlay}/kustomization.yaml"));
             let remote = super::remote(chart);
-            return self.apply(&shell_word(if is_patched { &overlay } else { &remote }));
+            let source = shell_word(if is_patched { &overlay } else { &remote });
+            return self.run(format!("is_skipped {name} || apply {source}"));
         }
 
         let source = match chart.local_path() {
@@ -136,28 +153,28 @@ impl Commands<'_> {
             None => chart.helm_arguments(),
         };
         if chart.is_definitions() {
-            return self.run(format!(
-                "helm template {name} {source} --include-crds | kubectl apply --server-side -f -"
-            ));
-        }
-
-        // Unlike an upgrade, this never replaces the values of a release that the site has.
-        let mut command = format!(
-            "helm install {name} {source} --namespace {namespace} \\\n  \
-            --values install/{name}/values.yaml"
-        );
-        let is_gpu_operator = name == gpu_operator::OPERATOR.chart.name;
-        if is_gpu_operator && self.has_both_mig_strategies() {
-            // The chart then renders a null, which only a server-side apply refuses.
-            command += " --server-side=false";
+            return self.run(format!("definitions {name} {source}"));
         }
 
         // The driver cannot start before its ConfigMap or its NVIDIADriver exists.
+        let is_gpu_operator = name == gpu_operator::OPERATOR.chart.name;
         let needs_objects = is_gpu_operator && self.order.has(Folder::Gpu);
+
+        let mut options = Vec::new();
         if !release.is_guest && !needs_objects {
-            command += " --wait --timeout 20m";
+            options.push("--wait".to_owned());
         }
-        self.run(command);
+        let treatment = owners::of_release(name);
+        if is_gpu_operator && self.has_both_mig_strategies() {
+            // The chart then renders a null, which only a server-side apply refuses.
+            options.push("--client-side".into());
+        } else if treatment.is_some() {
+            options.push("--force-conflicts".into());
+        }
+        if let Some(Treatment::Restore(secret)) = treatment {
+            options.push(format!("--keep-secret={secret}"));
+        }
+        self.run(format!("chart {name} {namespace} '{}' {source}", options.join(" ")));
 
         if is_gpu_operator && !needs_objects {
             self.wait_for_runtime();
@@ -173,7 +190,7 @@ impl Commands<'_> {
     /// The toolkit restarts k3s and RKE2, and with them the API server.
     fn wait_for_runtime(&mut self) {
         if self.c.design.cluster.distribution.containerd_socket().is_some() {
-            self.run(order::RESTART);
+            self.run_in_full(order::RESTART);
         }
     }
 
@@ -181,6 +198,11 @@ impl Commands<'_> {
     fn apply_workloads(&mut self) {
         if !self.order.has(Folder::Workloads) {
             return;
+        }
+
+        self.run("stop_before_workloads");
+        if self.artifacts.files.contains_key(replicas::PATH) {
+            self.run(format!("sh {}", replicas::PATH));
         }
 
         let mut delivered = BTreeSet::new();
@@ -204,23 +226,24 @@ impl Commands<'_> {
 
         let provided = waits.rows.iter().filter(|wait| wait.provider == id);
         for object in BTreeSet::from_iter(provided.map(|wait| &wait.object)) {
-            self.run(wait_for(object));
+            self.lines.extend(wait_for(&object.key()));
         }
     }
 }
 
-fn wait_for(object: &Awaited) -> String {
-    let Awaited { kind, namespace, name } = object;
-    let (condition, timeout) = match object.is_job() {
-        true => ("condition=Complete", "24h"),
-        false => ("create", "20m"),
+/// The command that waits for an object of `waits.tsv`, such as `job.batch/shop/download`.
+pub(crate) fn wait_for(key: &str) -> Option<String> {
+    let (resource, place) = key.split_once('/')?;
+    let (namespace, name) = place.split_once('/')?;
+    let (condition, timeout) = match resource {
+        "job.batch" => ("condition=Complete", "24h"),
+        _ => ("create", "20m"),
     };
-    let target = format!("{}/{name}", kind.to_lowercase());
-    format!(
+    Some(format!(
         "kubectl wait --for={condition} {} --namespace {} --timeout={timeout}",
-        shell_word(&target),
+        shell_word(&format!("{resource}/{name}")),
         shell_word(namespace)
-    )
+    ))
 }
 
 /// The labels without which the pods of a chart do not start, as arguments of kubectl.

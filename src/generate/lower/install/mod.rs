@@ -5,7 +5,7 @@ pub(crate) mod contents;
 mod flux;
 mod helmfile;
 pub(crate) mod inventory;
-pub(super) mod layer;
+pub(crate) mod layer;
 mod olm;
 pub(super) mod order;
 pub(crate) mod replicas;
@@ -30,10 +30,7 @@ use order::Order;
 
 /// Writes `install/`.
 pub fn lower(c: &Compilation, artifacts: &mut Artifacts) {
-    // Only the scripts read this table.
-    if !c.design.cluster.is_layer {
-        waits::lower(c, artifacts);
-    }
+    waits::lower(c, artifacts);
     if !has_operators(c) {
         return;
     }

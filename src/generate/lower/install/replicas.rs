@@ -43,7 +43,13 @@ pub(super) fn lower(c: &Compilation, artifacts: &mut Artifacts) {
         }
     }
 
-    if !calls.is_empty() {
+    // Most layers have no autoscaler, and their script takes the number back with each apply.
+    let has_autoscaler = c
+        .design
+        .workloads
+        .iter()
+        .any(|workload| workload.parts().iter().any(|part| !part.autoscale().is_empty()));
+    if !calls.is_empty() && (has_autoscaler || !cluster.is_layer) {
         artifacts.text(PATH, format!("{}\n{calls}", include_str!("replicas.sh")));
     }
 }

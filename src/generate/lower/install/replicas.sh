@@ -45,6 +45,19 @@ take_back() {
   kubectl patch "$(resource "$1" "$2")" "$4" --namespace "$3" --type json --patch "[$operations]"
 }
 
+# delete_ours TYPE NAMESPACE NAME: deletes an object if it has this design's label.
+delete_ours() {
+  here=$(dirname "$0")
+  if [ -e "$here/owned.sh" ]; then
+    sh "$here/owned.sh" delete "$1/$2/$3"
+    return
+  fi
+
+  # A layer has no owned.sh.
+  design=$(awk '$1 == "design" { print $2 }' "$here/contents.tsv")
+  kubectl delete "$1" --namespace "$2" --field-selector "metadata.name=$3" --selector "aic.local/design=$design"
+}
+
 # keep_autoscaler API_VERSION KIND NAMESPACE NAME KEPT: deletes the generated autoscalers of an
 # object, except that of the kind KEPT. It leaves the user's own autoscalers alone.
 keep_autoscaler() {
@@ -60,7 +73,7 @@ keep_autoscaler() {
 
     # The autoscaler can write the number until it is gone, and only it shows that work is left.
     [ "$5" != none ] || take_back "$@"
-    sh "$(dirname "$0")/owned.sh" delete "$(echo "$autoscaler" | tr '[:upper:]' '[:lower:]')/$3/$4"
+    delete_ours "$(echo "$autoscaler" | tr '[:upper:]' '[:lower:]')" "$3" "$4"
     [ "$5" != none ] || take_back "$@"
   done
 }

@@ -7,7 +7,7 @@ use super::super::acceptance;
 use super::super::provision::OPERATE;
 use super::super::{Artifacts, yaml};
 use super::inventory::{self, FLOW_CONTROL};
-use super::{Order, order, secrets};
+use super::{Order, layer, order, secrets};
 use crate::generate::Compilation;
 use crate::generate::lower::artifacts::owner;
 use crate::language::design::Controller;
@@ -18,7 +18,7 @@ use crate::support::base::escape::shell_word;
 use crate::support::base::folder::Folder;
 
 /// The files that are the same in every bundle.
-pub(in super::super) const TOOLS: [(&str, &str); 13] = [
+pub(in super::super) const TOOLS: [(&str, &str); 14] = [
     ("install/charts.sh", include_str!("charts.sh")),
     ("install/context.sh", include_str!("context.sh")),
     ("install/dependents.sh", include_str!("dependents.sh")),
@@ -28,10 +28,24 @@ pub(in super::super) const TOOLS: [(&str, &str); 13] = [
     ("install/objects.tmpl", include_str!("objects.tmpl")),
     (OPERATE, include_str!("operate.sh")),
     ("install/owned.sh", include_str!("owned.sh")),
+    (layer::OWNER_CHECK, include_str!("owners.sh")),
     ("install/plan.sh", include_str!("plan.sh")),
     ("install/survey.sh", include_str!("survey.sh")),
     ("install/tables.sh", include_str!("tables.sh")),
     ("install/uninstall.sh", include_str!("uninstall.sh")),
+];
+
+/// The tools that `apply.sh` and the rollouts of a layer call.
+const LAYER_TOOLS: [&str; 2] = ["install/context.sh", layer::OWNER_CHECK];
+
+/// The acceptance tests delete their pods with `owned.sh`, which reads the other files.
+const TEST_TOOLS: [&str; 6] = [
+    "install/dependents.sh",
+    "install/gate.sh",
+    "install/objects.tmpl",
+    "install/owned.sh",
+    "install/survey.sh",
+    "install/tables.sh",
 ];
 
 /// A command that runs in `install/` and is safe to repeat.
@@ -119,14 +133,21 @@ impl Step {
 pub fn lower(c: &Compilation, artifacts: &mut Artifacts) -> Vec<&'static str> {
     let order = Order::new(c, artifacts);
     inventory::lower(c, &order, artifacts);
-    if c.design.cluster.is_layer {
-        return programs(c, &order);
-    }
-
     super::replicas::lower(c, artifacts);
+
+    let is_layer = c.design.cluster.is_layer;
+    let has_tests = artifacts.has_path("acceptance/");
     let workloads = workload_resources();
     for (path, text) in TOOLS {
-        artifacts.text(path, text.replace("@WORKLOADS@", &workloads));
+        if !is_layer || LAYER_TOOLS.contains(&path) || has_tests && TEST_TOOLS.contains(&path) {
+            artifacts.text(path, text.replace("@WORKLOADS@", &workloads));
+        }
+    }
+    if is_layer {
+        for (path, text) in layer::LIBRARIES {
+            artifacts.text(path, text);
+        }
+        return programs(c, &order);
     }
 
     let steps = steps(c, &order, artifacts);

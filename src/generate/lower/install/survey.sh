@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Reads the objects and releases of this bundle, and asks the cluster who owns them. The other
-# scripts source this file. Only set_mark changes the cluster.
+# scripts source this file. It changes nothing in the cluster.
 # shellcheck disable=SC2016 # The awk programs have their own variables.
 # shellcheck disable=SC2034 # The other scripts read the variables.
 
@@ -9,46 +9,18 @@ set -f
 # `read` puts whole objects into this variable, which are too large for the environment.
 unset _
 
-here=$(dirname "$0")
-here=$(CDPATH='' cd "$here" && pwd)
-bundle=${here%/*}
-
-# shellcheck source=SCRIPTDIR/context.sh
-. "$here/context.sh"
+# shellcheck source=SCRIPTDIR/owners.sh
+. "$(dirname "$0")/owners.sh"
+open_bundle "$(dirname "$0")"
 # shellcheck source=SCRIPTDIR/tables.sh
 . "$here/tables.sh"
 
-mark=aic.local/design
-adoption=aic.local/adopted
 former_name=''
-
-# Flux removes the fields of managers whose names start with `kubectl`.
-marker=--field-manager=aic-owner
 
 # The resources that run pods.
 workload_resources='@WORKLOADS@'
 
 templates=$(cat "$here/objects.tmpl")
-design=$(awk -F "$tab" '$1 == "design" { print $2 }' "$here/contents.tsv")
-job_kinds=$(awk -F "$tab" '$1 == "job" { printf " %s", $2 }' "$here/contents.tsv")
-
-fail() {
-  printf '%s\n' "$*" >&2
-  exit 1
-}
-
-# start DIRECTORY: fixes the cluster. If the directory for the tables is empty, a temporary one is used.
-start() {
-  fix_context
-  work=$1
-  [ -z "$work" ] || return 0
-
-  work=$(mktemp -d)
-  trap 'rm -rf "$work"; release_context' EXIT
-  trap 'exit 130' INT TERM
-}
-
-print_context() { echo "Design $design, kubectl context ${AIC_CONTEXT:-not known} (${AIC_SERVER:-the cluster of this pod})"; }
 
 # output TEMPLATE: the option of kubectl that prints each object with a template of objects.tmpl.
 output() {
@@ -136,26 +108,6 @@ served_workloads() {
 }
 
 # Queries
-
-fail_to_read() { fail "The cluster does not answer: $(tail -n 1 "$work/error")"; }
-
-# query FILE ARGUMENT...: saves the output of `kubectl get`, and sets $is_readable. An object is absent
-# only if the API server names it: --ignore-not-found would also accept the error page of a proxy.
-query() {
-  answer_file=$1 is_readable=yes
-  shift
-  kubectl get "$@" >"$answer_file" 2>"$work/error" </dev/null && return
-
-  outcome=$(awk '
-    /^Error from server \(NotFound\): [^ ]* "[^"]*" not found$/ { absent = 1; next }
-    /^Error from server \(Forbidden\)/ { forbidden = 1; next }
-    /^(Error from server|error: |Unable to connect|The connection to)/ { failed = 1 }
-    END { print (failed ? "failed" : forbidden ? "forbidden" : absent ? "absent" : "failed") }' "$work/error") || exit
-  case $outcome in
-    forbidden) is_readable='' ;;
-    failed) fail_to_read ;;
-  esac
-}
 
 # list_objects TABLE TEMPLATE ARGUMENT...: writes the objects that the user may list, and sets $is_readable.
 list_objects() {
@@ -359,19 +311,10 @@ checksum_of_job() {
 
 # Helm releases
 
-case ${HELM_DRIVER:-secret} in
-  configmap*) release_store=configmaps ;;
-  *) release_store=secrets ;;
-esac
-
 # look_up_release NAMESPACE NAME: a release has the owner and the UID of its newest record.
 look_up_release() {
-  case ${HELM_DRIVER:-secret} in
-    secret* | configmap*) ;;
-    *) fail "The owners of Helm releases cannot be checked with HELM_DRIVER=$HELM_DRIVER." ;;
-  esac
-
-  list_objects records record "$release_store" --namespace "$1" --selector "owner=helm,name=$2"
+  query_records "$work/rows" "$1" "$2" --show-managed-fields "$(output record)"
+  identify <"$work/rows" >"$work/records"
   name=$2 table '
     { split($CONTENT, labels, " ") }
     labels[1] + 0 >= revision { revision = labels[1] + 0; how = labels[2]; owner = $DESIGN; uid = $UID; namespace = $NAMESPACE }
@@ -445,19 +388,3 @@ functions=$functions'
 function is_updated_by(release) {
   return $STATE == "absent" || is_owned($STATE) && ($STAMP == release || $STAMP == "-" && $ADOPTION != "-")
 }'
-
-# Marks
-
-# set_mark TYPE NAMESPACE NAME [ADOPTION]: makes this design the owner of an object or a release.
-set_mark() {
-  if [ "$1" = release ]; then
-    kubectl label "$release_store" --namespace "$2" --selector "owner=helm,name=$3" --overwrite \
-      "$mark=$design" ${4:+"$adoption=$4"} >/dev/null </dev/null
-    return
-  fi
-
-  # One request sets both, so that an interruption cannot turn an adopted object into an owned one.
-  annotations=${4:+", \"annotations\": {\"$adoption\": \"$4\"}"}
-  kubectl patch "$1" "$3" --namespace "$2" "$marker" --type merge \
-    --patch "{\"metadata\": {\"labels\": {\"$mark\": \"$design\"}$annotations}}" >/dev/null </dev/null
-}

@@ -1,17 +1,15 @@
 # shellcheck shell=sh
-# Names the columns and states of the tables with which the scripts work. survey.sh sources this file.
+# Names the columns and states of the tables with which the scripts work. survey.sh sources this file
+# after owners.sh.
 #
 # A table is a file in $work with tabs between its cells, and `-` in an empty cell. In awk, $STATE is
 # the cell of the column STATE.
 # shellcheck disable=SC2016 # The awk programs have their own variables.
 # shellcheck disable=SC2034,SC2154 # The other scripts read and set the variables.
 
-tab=$(printf '\t')
-
-functions='
+functions=$owner_functions'
 function path(name) { return ENVIRON["work"] "/" name }
 function cell(row, column,    cells) { split(row, cells, "\t"); return cells[column] }
-function has_word(words, word) { return index(" " words " ", " " word " ") > 0 }
 
 # Reads a table into an array of rows, by their first cell or by another column.
 function load(name, rows, column,    line) {
@@ -69,7 +67,6 @@ owned_states='ours renamed earlier adopted taken'
 foreign_states='other foreign'
 unseen_states='absent unreadable'
 
-has_word() { case " $1 " in *" $2 "*) ;; *) return 1 ;; esac; }
 is_owned() { has_word "$owned_states" "$1"; }
 is_foreign() { has_word "$foreign_states" "$1"; }
 is_unseen() { has_word "$unseen_states" "$1"; }
@@ -78,19 +75,6 @@ functions=$functions'
 function is_owned(state) { return has_word("'$owned_states'", state) }
 function is_foreign(state) { return has_word("'$foreign_states'", state) }
 function is_unseen(state) { return has_word("'$unseen_states'", state) }
-
-function state_of(owner, manager, how) {
-  if (owner == "-") return manager == "aic" ? "earlier" : "foreign"
-  if (owner != ENVIRON["design"]) return owner == ENVIRON["former_name"] ? "renamed" : "other"
-  return how == "-" ? "ours" : how == "foreign" ? "taken" : "adopted"
-}
-
-function group_of(version) { return sub(/\/.*/, "", version) ? version : "" }
-function type_of(version, kind) { return tolower(kind) (group_of(version) == "" ? "" : "." group_of(version)) }
-
-# The user may omit the API group of a key.
-function short(key,    type) { type = key; sub(/[.\/].*/, "", type); sub(/^[^\/]*/, "", key); return type key }
-function is_among(key, words) { return has_word(words, key) || has_word(words, short(key)) }
 
 # These predicates are about the current row of a table of objects.
 function is_kind(pattern,    kind) { kind = $TITLE; sub(/ .*/, "", kind); return kind ~ ("^(" pattern ")$") }

@@ -9,7 +9,7 @@ pub mod gpu;
 mod input;
 pub(crate) mod namespaces;
 pub(crate) mod node_selection;
-pub(super) mod nodes;
+pub(crate) mod nodes;
 mod observability;
 mod pods;
 mod policy;

@@ -23,7 +23,7 @@ const READ_OBJECTS: &str = "nodes=$(kubectl kustomize .)\n";
 
 const SET_TAINTS: &str = "[ $# != 0 ] || ./taints.sh\n";
 
-pub(in crate::generate::lower) const TAINTS: &str = "kubernetes/nodes/taints.sh";
+pub(crate) const TAINTS: &str = "kubernetes/nodes/taints.sh";
 
 const ENTER_DIRECTORY: &str = "cd \"$here\"\n";
 
@@ -110,17 +110,21 @@ fn script(input: &Input) -> String {
 }
 
 const SCRIPT_FOR_SITE: &str = "#!/bin/sh\n# Sets the taints that the design states, on the cluster \
-    of kubectl's current context. No other script runs it.\n# A pod without a toleration can no \
+    of kubectl's current context.\n# A pod without a toleration can no \
     longer start on these nodes.\nset -eu\n";
+
+/// The other pools only describe the taints of their nodes.
+pub(in crate::generate::lower) fn pools_with_stated_taints(
+    design: &Design,
+) -> impl Iterator<Item = (PoolId, &Pool)> {
+    let pools = design.pools.with_ids();
+    pools.filter(|(_, pool)| pool.role == PoolRole::Declared && !pool.hosts.is_empty())
+}
 
 /// `None` if the design states no taint.
 fn script_for_site(input: &Input) -> Option<String> {
     let mut commands = String::new();
-    // The other pools only describe the taints of their nodes.
-    for (id, pool) in input.design().pools.with_ids().filter(|it| it.1.role == PoolRole::Declared) {
-        if pool.hosts.is_empty() {
-            continue;
-        }
+    for (id, pool) in pools_with_stated_taints(input.design()) {
         let nodes = nodes_of_site(input.design(), pool);
         for taint in input.taints(id) {
             let taint = taint.text();

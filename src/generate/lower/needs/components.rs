@@ -1,6 +1,6 @@
 //! Lists what the workloads need from each component that the bundle omits.
 
-use super::{DEVICES, Need};
+use super::{DEVICES, HOST_SETTINGS, Need};
 use crate::generate::Compilation;
 use crate::generate::lower::hosts::prerequisites::Prerequisite;
 use crate::generate::lower::hosts::site;
@@ -262,7 +262,7 @@ fn of_hosts(c: &Compilation, id: PoolId) -> Vec<String> {
             true => {
                 format!("apply `cluster/manifests/{}.yaml`, which reboots its hosts", pool.name)
             }
-            false => format!("each host must have the settings in `hosts/{}/`", pool.name),
+            false => format!("{HOST_SETTINGS} `hosts/{}/`", pool.name),
         });
     }
 

@@ -14,6 +14,7 @@ pub(super) mod secrets;
 use std::collections::BTreeSet;
 
 use super::Artifacts;
+use super::install::layer::UsersObject;
 use super::install::tsv;
 use crate::generate::Compilation;
 use crate::k8s::manifests::bundled::Object;
@@ -24,6 +25,9 @@ pub(crate) const PATH: &str = "install/needs.tsv";
 
 /// The kind of the devices that the cluster's own operator must provide in a pool.
 pub(crate) const DEVICES: &str = "Devices";
+
+/// Starts the need for the files of a pool's hosts.
+pub(crate) const HOST_SETTINGS: &str = "each host must have the settings in";
 
 /// Precedes the version of a driver that the owner of the cluster installs.
 pub(crate) const CHECKED_DRIVER: &str = "the images were checked against driver ";
@@ -122,6 +126,16 @@ impl Needs {
         list.extend(outside::all(c, programs));
         list.extend(components::all(c));
         Self { list, required }
+    }
+
+    /// The objects that have a command, with which the user creates them.
+    pub fn objects_of_user(&self) -> Vec<UsersObject<'_>> {
+        let mut objects = Vec::new();
+        for need in self.list.iter().filter(|need| !need.command.is_empty()) {
+            let Need { value, namespace, name, command, .. } = need;
+            objects.push(UsersObject { resource: value, namespace, name, command });
+        }
+        objects
     }
 
     pub fn table(&self) -> String {

@@ -18,7 +18,7 @@ pub(super) fn all(c: &Compilation, programs: &[&str]) -> Vec<Need> {
     let mut needs = Vec::new();
 
     for program in programs {
-        let runs = if design.cluster.is_layer { "the commands" } else { "`install.sh`" };
+        let runs = if design.cluster.is_layer { "`apply.sh`" } else { "`install.sh`" };
         let advice = format!("`{program}` on the machine that runs {runs}");
         needs.push(Need { due: Due::Before, ..Need::manual("Program", program, "", advice) });
     }

@@ -73,7 +73,7 @@ fn first_screen(page: &Page, elsewhere: &Elsewhere, introduction: &str) -> Strin
 fn text_of_layer(page: &Page, elsewhere: &Elsewhere, sections: &OfLayer) -> String {
     let introduction = format!(
         "**{}.** It has the GPU layer of a cluster that you install with your own tools. ",
-        layer::INSTALLS_NOTHING
+        layer::INSTALLS_NO_CLUSTER
     );
     first_screen(page, elsewhere, &introduction)
         + &mig_reboots(&page.c.design)

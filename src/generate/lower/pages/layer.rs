@@ -4,12 +4,11 @@ use std::fmt::Write as _;
 
 use super::table::{Table, section};
 use super::{Bundle, hosts, operators, patched, restrictions, unexecuted};
-use crate::generate::lower::install::layer::commands;
 use crate::generate::lower::needs::{Due, Need};
 use crate::support::base::escape::code;
 use crate::support::base::names::list_of;
 
-pub(crate) const INSTALLS_NOTHING: &str = "This bundle installs nothing";
+pub(crate) const INSTALLS_NO_CLUSTER: &str = "This bundle does not install Kubernetes";
 
 /// The charts, the requirements and the commands, in the order in which a reader needs them.
 pub(super) fn instructions(bundle: &Bundle) -> String {
@@ -17,7 +16,7 @@ pub(super) fn instructions(bundle: &Bundle) -> String {
         section("Charts", &charts(bundle)),
         section("Requirements", &requirements(bundle)),
         section("Host settings", &hosts::site::settings(bundle)),
-        section("Commands", &steps(bundle)),
+        section("Apply the layer", &steps(bundle)),
     ]
     .concat()
 }
@@ -63,8 +62,9 @@ fn charts(bundle: &Bundle) -> String {
         return text;
     }
     format!(
-        "\nYou install these charts. If the cluster already has one, skip its commands, and add \
-        our values to its own. To leave its configuration alone, list it in `existing`.\n\
+        "\n`apply.sh` installs these charts. If the cluster already has one, list it in \
+        `existing`, which leaves its configuration alone. To install one yourself with only these \
+        values, pass `--skip-chart NAME`.\n\
         {text}{notes}{}",
         operators::notes(c)
     )
@@ -81,7 +81,7 @@ fn requirements(bundle: &Bundle) -> String {
         list_of(&programs, "and")
     );
     for need in needs.iter().filter(|need| is_for_user(need)) {
-        let when = if need.command.is_empty() { "" } else { " where the commands below say so" };
+        let when = if need.command.is_empty() { "" } else { " when `apply.sh` asks for it" };
         let _ = writeln!(out, "- {}{when}.", need.advice);
     }
 
@@ -106,24 +106,21 @@ fn is_for_user(need: &Need) -> bool {
 }
 
 fn steps(bundle: &Bundle) -> String {
-    let Bundle { c, artifacts, needs, .. } = *bundle;
-    let secrets = needs.iter().map(|need| &*need.command).filter(|command| !command.is_empty());
-    let lines = commands(c, artifacts, &Vec::from_iter(secrets));
-    if lines.is_empty() {
-        return String::new();
-    }
-
+    let Bundle { c, artifacts, .. } = *bundle;
     let mut out = String::from(
-        "\nRun these in the bundle's directory, and stop at the first that fails. They change the \
-        cluster of kubectl's current context.",
+        "\n[`apply.sh`](apply.sh) changes the cluster of kubectl's current context. It stops \
+        before its first change if it would overwrite what belongs to somebody else. You can run \
+        it again.",
     );
     if artifacts.has_path("cluster/manifests/") {
         out += " Afterwards, `oc apply -f cluster/manifests` configures and **reboots** the hosts.";
     }
     out.extend(super::steps::reboots(c).map(|text| format!(" In `kubernetes/network`, {text}.")));
-    format!(
-        "{out}\n\n```sh\n{}\n```\n\nAfter an edit, `aic rollout` lists the steps. Nothing deletes \
-        the objects that leave the design.\n",
-        lines.join("\n")
-    )
+    out += "\n\n```sh\nsh apply.sh --check  # Changes nothing.\nsh apply.sh\n```\n\n";
+
+    if artifacts.has_path("acceptance/") {
+        out += "Then run the [acceptance tests](acceptance/README.md). ";
+    }
+    out + "After an edit, follow `aic rollout` instead, because `apply.sh` drains and deletes \
+        nothing.\n"
 }

@@ -82,10 +82,10 @@ pub(super) fn all(bundle: &Bundle) -> Vec<(String, Content)> {
         ("storage/plan.md", storage::page(c, bundle.settings)),
         (storage::CSV_PATH, storage::csv(c)),
         (USERS, users_page(bundle)),
+        (acceptance::PATH, acceptance::page(bundle)),
     ];
     if !c.design.cluster.is_layer {
         texts.extend([
-            (acceptance::PATH, acceptance::page(bundle)),
             ("cluster/README.md", platforms::page(bundle)),
             ("control-plane/README.md", hosts::control_plane_page(bundle)),
             (hosts::PATH, hosts::page(bundle)),

@@ -64,7 +64,7 @@ pub struct Plan<'a> {
     /// The minor version whose defaults the bundle has.
     aic: String,
     cluster: Cluster<&'a str>,
-    /// Whether the bundle installs nothing.
+    /// Whether the bundle is a layer.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     layer: bool,
     /// The components that the cluster has, with those that others imply.
