@@ -42,7 +42,7 @@ mod pools;
 mod programs;
 mod queues;
 mod racks;
-mod rdma;
+pub(crate) mod rdma;
 mod scope;
 pub mod search;
 #[cfg(not(target_arch = "wasm32"))]

@@ -12,6 +12,7 @@ pub mod data_safety;
 pub mod device_results;
 pub mod devices;
 mod dra;
+mod duties;
 pub mod enum_values;
 pub mod examples;
 mod existing_objects;

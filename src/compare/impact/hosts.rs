@@ -190,6 +190,7 @@ pub const FACTS: &[Fact] = &[
         "running containers keep their old limits until they restart",
         "https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html",
     ),
+    Fact::harmless(&["hosts/*/kubelet-state.sh"], "", "the script runs only at the next boot"),
     Fact::harmless(&["hosts/*/flannel.conf"], "", "k3s restarts, and containers keep running"),
     NETWORK_OF_POOL.if_added(),
     NETWORK_OF_POOL.if_removed(),

@@ -35,6 +35,19 @@ impl Design {
         self.cluster.supplier(Component::Hosts).is_bundle()
     }
 
+    /// Whether Multus attaches some pods to another network than the pod network.
+    pub(crate) fn has_secondary_networks(&self) -> bool {
+        self.pools.iter().any(|pool| pool.rdma.is_some())
+            || self.workloads.iter().any(|workload| workload.interface.is_some())
+    }
+
+    /// The directories on the hosts that hold volumes.
+    pub(crate) fn host_directories(&self) -> std::collections::BTreeSet<String> {
+        let of_volumes = self.volumes.iter().filter_map(|it| it.host.and(it.existing.clone()));
+        let of_storages = self.storages.iter().filter_map(|storage| storage.folder());
+        crate::support::base::compact::set_of(of_storages.chain(of_volumes))
+    }
+
     /// The class in which jobs claim their scratch space. Only a class that the bundle generates,
     /// and that creates volumes, needs such a twin, because it keeps the data of deleted PVCs.
     pub(crate) fn scratch_class(&self, id: StorageId, part: Option<usize>) -> Option<String> {

@@ -3,7 +3,7 @@
 mod device_list;
 pub(super) mod nccl_env_conflict;
 pub(super) mod rail_without_network;
-pub(super) mod rdma_in_host_network;
+pub(crate) mod rdma_in_host_network;
 pub(super) mod rdma_unattached;
 pub(super) mod training_without_rdma;
 pub(super) mod unidentified_rail;

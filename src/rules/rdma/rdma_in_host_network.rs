@@ -29,7 +29,7 @@ fn has_rails_in_host_network(cx: &Context, pod: &Pod) -> bool {
 }
 
 /// The pods that need rail addresses on hosts which the bundle does not configure.
-pub(in crate::rules) fn with_unknown_addresses(cx: &Context) -> Vec<String> {
+pub(crate) fn with_unknown_addresses(cx: &Context) -> Vec<String> {
     let is_shared_roce = |pool: &Pool| {
         pool.rdma.as_ref().is_some_and(|rdma| {
             let is_ethernet = rdma.fabrics.iter().any(|id| cx.design.fabrics[*id].is_ethernet());

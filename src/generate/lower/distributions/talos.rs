@@ -335,10 +335,7 @@ fn pool_machine(c: &Compilation, id: PoolId, pool: &Pool) -> Value {
 
 /// The kubelet runs in a container, so volume directories must be bind-mounted into it.
 fn extra_mounts(c: &Compilation) -> Option<Value> {
-    let of_volumes =
-        c.design.volumes.iter().filter_map(|volume| volume.host.and(volume.existing.clone()));
-    let paths: std::collections::BTreeSet<String> =
-        c.design.storages.iter().filter_map(|storage| storage.folder()).chain(of_volumes).collect();
+    let paths = c.design.host_directories();
     let options = ["bind", "rshared", "rw"];
     let mount =
         |path| json!({ "source": path, "destination": path, "type": "bind", "options": options });

@@ -14,7 +14,7 @@ mod proxy;
 pub(super) mod registries;
 mod roce;
 mod scripts;
-pub(super) mod site;
+pub(crate) mod site;
 
 use std::fmt::Write as _;
 

@@ -72,10 +72,33 @@ pub(in crate::generate::lower) fn files(c: &Compilation, pool: &Pool) -> Vec<Hos
     out.extend(super::dhcp_unit(c, pool));
     out.extend(roce::script(c, pool));
     out.extend(peers::script(c, pool));
+    out.extend(kubelet_state_script(c, pool));
     out.extend(super::user_files(c, pool));
 
     out.retain(|file| !file.effects.iter().any(|effect| effect.is_kept(&c.design, pool)));
     out
+}
+
+pub(crate) const DELETE_KUBELET_STATE: &str =
+    "rm -f /var/lib/kubelet/cpu_manager_state /var/lib/kubelet/memory_manager_state";
+
+/// The site's kubelet has run with other policies. No container runs at boot, so the state has
+/// nothing to lose. Talos deletes such a state itself. Source: its package `kubeletstate`.
+fn kubelet_state_script(c: &Compilation, pool: &Pool) -> Option<HostFile> {
+    let states_policy =
+        ["cpu.manager", "memory.manager"].iter().any(|it| pool.at.set(it).is_some());
+    let distribution = c.design.cluster.distribution;
+    let is_managed = distribution.has(Capability::ImmutableHosts)
+        || distribution.has(Capability::OperatorCatalog);
+    if !states_policy || is_managed {
+        return None;
+    }
+
+    let text = format!(
+        "#!/bin/sh\n# The kubelet refuses to start with the state of another policy, or of other \
+        CPUs or memory.\n# Run this at each boot, before the kubelet.\n{DELETE_KUBELET_STATE}\n"
+    );
+    Some(HostFile::boot(effects::KUBELET_STATE, "kubelet-state.sh", &text))
 }
 
 /// The scripts that prepare the disks of the storages. OpenShift's operators do that themselves.

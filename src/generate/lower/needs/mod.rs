@@ -3,6 +3,7 @@
 
 mod components;
 pub(super) mod connectivity;
+pub(crate) mod duties;
 pub(crate) mod existing;
 mod exports;
 mod groupings;
@@ -125,6 +126,7 @@ impl Needs {
         list.extend(nodes::reach(c));
         list.extend(outside::all(c, programs));
         list.extend(components::all(c));
+        list.extend(duties::required(c));
         Self { list, required }
     }
 

@@ -15,6 +15,7 @@ use crate::support::base::names::{count_of, some_of};
 
 /// Where the other pages have what the first page only names.
 struct Elsewhere {
+    has_machine_configs: bool,
     restrictions: &'static str,
     unexecuted: Option<&'static str>,
     /// The number of changes to the hosts, and of the risky ones that no field asks for.
@@ -37,6 +38,7 @@ pub(super) fn page(bundle: &Bundle, files: Files) -> Stream {
         unexecuted: has_unexecuted.then(|| bundle.page_of_unexecuted_features()),
         effects: [effects.len(), hosts::effects::count_unasked(effects)],
         steps: steps::of_user(bundle),
+        has_machine_configs: artifacts.has_path("cluster/manifests/"),
     };
 
     let of_layer = c.design.cluster.is_layer.then(|| OfLayer {
@@ -89,6 +91,11 @@ fn text(page: &Page, elsewhere: &Elsewhere) -> String {
     let mut out = first_screen(page, elsewhere, "");
     let changes = format!("{HOSTS}#changes-to-the-hosts");
     let _ = match elsewhere.effects {
+        [0, _] if elsewhere.has_machine_configs => writeln!(
+            out,
+            "\n**Applying `cluster/manifests` reboots the hosts of its pools.** It needs a cluster \
+            administrator, and no script does it."
+        ),
         [0, _] => writeln!(out, "\nThe bundle does not configure the hosts."),
         [_, 0] => writeln!(out, "\n**Installing this bundle [changes the hosts]({changes}).**"),
         [_, risks] => writeln!(

@@ -172,6 +172,12 @@ fn cluster(c: &Compilation) -> Step {
             "changing a node group's machine type creates a new group and drains the old group"
                 .into(),
         )
+    } else if c.design.cluster.supplier(Component::Kubernetes).is_owner() {
+        (
+            "As a cluster administrator, configure the hosts with `oc apply -f cluster/manifests`"
+                .into(),
+            "the Machine Config Operator drains and **reboots** the nodes of each pool".into(),
+        )
     } else {
         (
             "Install the cluster and configure its machines (`cluster/README.md`)".into(),

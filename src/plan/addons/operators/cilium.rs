@@ -101,13 +101,11 @@ pub fn values(c: &Context) -> Value {
     let limit = network.map_or(1500, |n| d.networks[n].ip_mtu(&d.fabrics));
     value["MTU"] = wanted.map_or(limit, |wanted| wanted.min(limit)).into();
 
-    let exclusive = d.pools.iter().all(|p| p.rdma.is_none())
-        && d.workloads.iter().all(|w| w.interface.is_none());
     value["devices"] = json!(devices(c));
     // The ID 0 stands for all VLANs. A list can have only five, and hosts can have undeclared ones.
     // Source: cilium v1.20.6, Documentation/configuration/vlan-802.1q.rst.
     value["bpf"] = json!({ "vlanBypass": [0] });
-    value["cni"] = json!({ "exclusive": exclusive });
+    value["cni"] = json!({ "exclusive": !d.has_secondary_networks() });
     if d.cluster.distribution.has(Capability::ImmutableHosts) {
         configure_talos(&mut value);
     }

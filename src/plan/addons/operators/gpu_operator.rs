@@ -24,6 +24,12 @@ pub const OPERATOR: Operator = Operator {
     },
     values,
     reasons: |c| {
+        if brings_feature_discovery(c.design) {
+            return &[(
+                "/nfd",
+                "This chart runs Node Feature Discovery for all of the bundle's charts.",
+            )];
+        }
         if makes_policy(c.design) {
             return &[("/nfd", "Node Feature Discovery has a release of its own.")];
         }
@@ -62,8 +68,7 @@ pub(super) fn restarts_clients(design: &Design) -> bool {
 
     let is_recent = match addon.and_then(|addon| addon.version.as_deref()) {
         Some(stated) => Version::parse(stated).is_some_and(|version| !version.is_before("26.7")),
-        // The site of a layer chooses the chart.
-        None => !design.cluster.is_layer,
+        None => true,
     };
     is_installed && is_recent
 }
@@ -102,9 +107,13 @@ fn values_with_policy(c: &Context) -> Value {
     }
 
     let taints = c.nodes.agent_taints.iter().flatten();
-    let Some(mut tolerations) = tolerations_beside_gpus(taints) else { return json!({}) };
-    tolerations.insert(0, control_plane_toleration());
-    json!({ "node-feature-discovery": { "worker": { "tolerations": tolerations } } })
+    // The other charts turn it off, so this one must not rely on a default.
+    let mut values = json!({ "nfd": { "enabled": true } });
+    if let Some(mut tolerations) = tolerations_beside_gpus(taints) {
+        tolerations.insert(0, control_plane_toleration());
+        values["node-feature-discovery"] = json!({ "worker": { "tolerations": tolerations } });
+    }
+    values
 }
 
 /// The chart's own toleration and those for the taints, because Helm replaces a list. `None` if the

@@ -4,8 +4,7 @@
 use serde_json::json;
 
 use super::{Kubelet, KubeletConfiguration, StringMap, string_map};
-use crate::language::design::Manager;
-use crate::plan::nodes::resources::format_bytes;
+use crate::language::design::{Capability, Manager};
 
 impl Kubelet<'_> {
     /// `None` if the installer's configuration is enough.
@@ -15,7 +14,12 @@ impl Kubelet<'_> {
         let pins_memory = pool.memory_manager == Manager::Static;
 
         // The Memory Manager starts only if `reservedMemory` is the sum of all three reservations.
-        let eviction = string_map([("memory.available", format_bytes(pool.eviction.whole()))]);
+        let mut eviction = super::eviction(pool);
+        // Talos writes the fields to the kubelet's main file, where a partial map would remove the
+        // thresholds of the disks. Elsewhere, the drop-in keeps those of the installer.
+        if !self.c.design.cluster.distribution.has(Capability::ImmutableHosts) {
+            eviction.retain(|signal, _| signal == "memory.available");
+        }
         let sets_eviction = pins_memory || self.states("memory.eviction");
         let kube_reserved = pins_memory.then(|| string_map([("memory", "0")]));
 

@@ -66,6 +66,11 @@ pub(in crate::generate::lower) fn chart_values(c: &Compilation, release: &Releas
     values.add_driver(&policy);
     values.add_operands(&policy);
     values.add_config_maps(&policy);
+    // The toolkit of the pinned chart has a fault. Another chart keeps its own toolkit.
+    let is_pinned = release.chart.version == gpu_operator::OPERATOR.chart.version;
+    if is_pinned && values.spec["toolkit"]["enabled"] == true {
+        values.copy("/toolkit/version");
+    }
     // The mirror must have the images, so the chart may not choose others.
     if !policy.cluster().mirrors().is_empty() {
         values.pin_images();
@@ -179,6 +184,10 @@ impl Values {
 fn explain(document: Document) -> Document {
     let comments = [
         ("/driver/version", "The images of the workloads were checked against this driver."),
+        (
+            "/toolkit/version",
+            "With the chart's version, a GPU pod in a user namespace does not start.",
+        ),
         ("/driver/manager/version", "Another version of this image reinstalls the driver."),
         (
             "/driver/upgradePolicy",
