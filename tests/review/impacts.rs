@@ -211,7 +211,13 @@ pub const PAIRS: [Pair; 31] = [
         Impact::None,
         Impact::None,
     ),
-    ("taint", "starter", &[("taint = false", "taint = true")], Impact::Recreate, Impact::Recreate),
+    (
+        "taint",
+        "starter",
+        &[("taint = false", "taint = true")],
+        Impact::RollingRestart,
+        Impact::RollingRestart,
+    ),
     (
         "service_memory",
         "atlas",
@@ -555,6 +561,43 @@ fn immutable_crd_fields_have_impact() {
         }
     }
     assert!(seen.len() > 5, "{seen:?}");
+}
+
+/// The reverse: a field that the table calls immutable has such a rule in its pinned CRD.
+#[test]
+fn fields_that_need_a_new_object_are_immutable_in_their_crds() {
+    let exceptions = [
+        // The pinned Kueue allows most updates, and the analysis asks for its version first.
+        "ResourceFlavor",
+        "Topology",
+        // The API server accepts the update, but the controller may not follow it.
+        "Gateway",
+        "GatewayClass",
+        "CiliumGatewayClassConfig",
+    ];
+
+    let mut tested = 0;
+    let facts = aic::internal::compare::impact::facts();
+    for fact in facts.filter(|fact| fact.impact == Impact::Recreate && !fact.field.is_empty()) {
+        for kind in fact.of.iter().filter(|kind| !exceptions.contains(kind)) {
+            // Built-in kinds have no CRD, and their rules are in the API server's code.
+            let is_custom = |name: &str| name.split('/').next().is_some_and(|it| it.contains('.'));
+            let mut kinds = table().kinds().filter(|(name, _)| name.ends_with(&format!("/{kind}")));
+            let Some((name, known)) = kinds.find(|(name, _)| is_custom(name)) else { continue };
+            if name.contains(".k8s.io/") && !name.contains("x-k8s.io/") {
+                continue;
+            }
+
+            let mut has_rule = false;
+            walk_schema(known.schema, &mut Vec::new(), &mut |segments, schema| {
+                let rules = schema["x-kubernetes-validations"].to_string();
+                has_rule |= segments.join(".") == fact.field && rules.contains("oldSelf");
+            });
+            assert!(has_rule, "{name} has no rule for {}", fact.field);
+            tested += 1;
+        }
+    }
+    assert!(tested > 0);
 }
 
 #[test]

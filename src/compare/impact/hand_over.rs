@@ -74,7 +74,8 @@ fn leaves(change: &Change) -> bool {
     );
     let is_applied = matches!(change.path().area(), Area::Kubernetes | Area::Install)
         && !change.path().is_in(Folder::Nodes)
-        && change.object.is_some();
+        && change.object.is_some()
+        && !change.follows(super::releases::STAYS);
 
     is_removed && is_applied || matches!(change.setting(), Some(Setting::Release(_)))
 }

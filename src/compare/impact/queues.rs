@@ -1,12 +1,55 @@
 //! Impact of changes to queues, ResourceFlavors and PriorityClasses.
 
+use serde_json::Value;
+
 use super::Impact::{JobRestart, Recreate};
-use super::{Fact, Impact, When};
+use super::{Fact, Field, Impact, When};
+use crate::compare::Side;
+use crate::compare::reading::releases::releases;
+use crate::support::base::version::Version;
+use crate::support::versions::KUEUE;
 
 const PREEMPTION: &str = "https://kueue.sigs.k8s.io/docs/concepts/preemption/";
 
 pub const RECLAIM: &str =
     "jobs may be stopped, if other queues of the cohort reclaim what exceeds the new quota";
+
+/// The CRDs of this release are known to allow the updates of [`is_mutable_in_pinned_kueue`].
+const FIRST_MUTABLE: &str = "0.21";
+
+pub(super) static UPDATED_IN_PLACE: &Fact = &Fact::new(
+    &[],
+    "",
+    Impact::None,
+    "Kueue accepts the update, which applies to the next admission",
+    "https://kueue.sigs.k8s.io/docs/concepts/resource_flavor/",
+);
+
+/// Whether a bundle installs a Kueue with those CRDs. The version of a site's own is unknown.
+pub(super) fn has_recent_kueue(side: &Side) -> bool {
+    let release = releases(side).remove(KUEUE.name);
+    let version = release.and_then(|release| Version::parse(&release.version));
+    version.is_some_and(|version| !version.is_before(FIRST_MUTABLE))
+}
+
+/// Whether the rules of the pinned CRDs accept an update that [`FACTS`] has for an older Kueue.
+pub(super) fn is_mutable_in_pinned_kueue(objects: [&Value; 2], field: &Field) -> bool {
+    let ends_in_hosts = |object: &&Value| {
+        let last = object["spec"]["levels"].as_array().and_then(|levels| levels.last());
+        last.is_some_and(|level| level["nodeLabel"] == "kubernetes.io/hostname")
+    };
+
+    let is_of_kueue = objects[1]["apiVersion"].as_str().is_some_and(|it| it.starts_with("kueue."));
+    match objects[1]["kind"].as_str() {
+        _ if !is_of_kueue || !field.path.starts_with("spec") => false,
+        Some("ResourceFlavor") => {
+            let [old, new] = objects.map(|object| &object["spec"]["topologyName"]);
+            old.is_null() || old == new
+        }
+        Some("Topology") => objects.iter().all(ends_in_hosts),
+        _ => false,
+    }
+}
 
 pub const FACTS: &[Fact] = &[
     Fact::new(
@@ -51,7 +94,7 @@ pub const FACTS: &[Fact] = &[
         &["ResourceFlavor"],
         "spec",
         Recreate,
-        "a flavor with a topology is immutable; its queues admit no job meanwhile, and running \
+        "Kueue can refuse this update of a flavor; its queues admit no job meanwhile, and running \
         jobs still count against the quota",
         "kueue.x-k8s.io/ResourceFlavor: `… immutable when topologyName is set`",
     ),
@@ -59,7 +102,7 @@ pub const FACTS: &[Fact] = &[
         &["Topology"],
         "spec.levels",
         Recreate,
-        "the levels of a Topology are immutable",
+        "Kueue can refuse this update of the levels of a Topology",
         "kueue.x-k8s.io/Topology: `field is immutable`",
     ),
     Fact::new(

@@ -13,6 +13,8 @@ pub static IDENTITY: &Fact = &fact(
     "another chart or namespace does not take over the objects and volumes of the release",
 );
 pub static UPGRADE: &Fact = &fact(Impact::RollingRestart, "the installer upgrades the release");
+/// The change of its version, if there is one, has a fact of its own.
+pub static STAYS: &Fact = &fact(Impact::None, "the add-on stays, and gets its new settings");
 pub static DOWNGRADE: &Fact =
     &fact(Impact::Unknown, "an older version may not read the data of the newer one");
 pub static UNORDERED: &Fact =

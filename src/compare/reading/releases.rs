@@ -47,6 +47,12 @@ impl Release {
     }
 }
 
+/// Whether `contents.tsv` has the add-on, as a release or in another form.
+pub(crate) fn lists_addon(side: &Side, name: &str) -> bool {
+    let is_addon = |entry: &Entry| entry.name == name && (entry.is_chart() || entry.is_remote());
+    contents(side).is_some_and(|entries| entries.iter().any(is_addon))
+}
+
 /// The Helm releases of a bundle, by name.
 pub(crate) fn releases(side: &Side) -> BTreeMap<String, Release> {
     let mut out = match contents(side) {

@@ -2,6 +2,7 @@
 
 use crate::compare::differences::subject::Setting;
 use crate::compare::impact::hosts::NEW_BMC_ADDRESS;
+use crate::compare::impact::releases::STAYS;
 use crate::compare::reading::CABLES;
 use crate::compare::{Change, ChangeKind, Impact};
 use crate::k8s::manifests::kinds;
@@ -47,6 +48,9 @@ impl Stage {
         }
         if super::labels::is_unlabelled(change) {
             return Some(Self::Objects);
+        }
+        if change.follows(STAYS) {
+            return Some(Self::Operators);
         }
         if needs_no_action(change) {
             return None;

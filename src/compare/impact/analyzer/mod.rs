@@ -33,6 +33,7 @@ use crate::compare::differences::{machines, rail_policies};
 use crate::compare::impact::{self};
 use crate::compare::reading::charts;
 use crate::compare::reading::provenance::{Override, Provenance};
+use crate::compare::reading::releases::lists_addon;
 use crate::compare::{Alias, Change, ChangeKind, Impact, Plan, Side, Touched};
 use crate::k8s::manifests::bundled::Object;
 use crate::k8s::manifests::identity::ObjectId;
@@ -548,6 +549,7 @@ impl ImpactAnalyzer<'_> {
         let object = &document.object;
         let fact = match gitops::release(&object.file, &object.value) {
             Some((release, _)) if gitops::installs(self.new, release) => None,
+            None if self.is_setting_of_addon(&object.file) => Some(impact::releases::STAYS),
             _ if !self.is_in_use(&document.subject) && !is_of_addon(object) => None,
             _ => {
                 node_labels::of_removed(&object.value, self.after).or(Some(self.of_removal(object)))
@@ -759,6 +761,7 @@ impl ImpactAnalyzer<'_> {
             let fact = match release.and_then(|paths| paths.judge(field)) {
                 Some(fact) => fact,
                 None if self.keeps_partitions(sides[1], field) => impact::hosts::OTHER_LAYOUTS,
+                None if self.is_updated_in_place(sides, field) => impact::queues::UPDATED_IN_PLACE,
                 None if impact::creation::is_of_disk_thresholds(field) => {
                     &impact::creation::DISK_THRESHOLDS
                 }
@@ -770,6 +773,21 @@ impl ImpactAnalyzer<'_> {
             facts.push((fact, index));
         }
         facts
+    }
+
+    fn is_updated_in_place(&self, sides: [&Object; 2], field: &Field) -> bool {
+        impact::queues::is_mutable_in_pinned_kueue(sides.map(|side| &*side.value), field)
+            && impact::queues::has_recent_kueue(self.new)
+    }
+
+    /// Whether a file only comes or goes with a setting of an add-on that both bundles install.
+    fn is_setting_of_addon(&self, file: &str) -> bool {
+        let path = BundlePath(file);
+        if !path.is_under(Area::Install) || path.is_local_chart() {
+            return false;
+        }
+        path.release()
+            .is_some_and(|name| lists_addon(self.old, name) && lists_addon(self.new, name))
     }
 
     fn server_changes(&self, object: &Object) -> Option<ServerChanges> {
