@@ -6,9 +6,13 @@
 
 #[cfg(not(target_arch = "wasm32"))]
 pub mod cli;
+#[cfg(not(target_arch = "wasm32"))]
+mod compiling;
 pub mod docgen;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod inputs;
 pub mod lsp;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod revision;
+#[cfg(not(target_arch = "wasm32"))]
+mod sites;

@@ -12,7 +12,7 @@ const PARTS: [(&str, &str); 9] = [
     ("generate", "compile view picture lower bundle_rules check project bundle export"),
     ("observe", "evidence verify import pending"),
     ("compare", "reading differences impact losses rollout report live"),
-    ("app", "inputs revision docgen lsp cli"),
+    ("app", "inputs revision docgen lsp compiling sites cli"),
 ];
 
 /// The stages of `generate::lower`. A module may import its own stage and those before it.
@@ -162,4 +162,22 @@ fn kubernetes_generators_import_no_later_stage() {
         assert_eq!(upward_imports(generator, &source).len(), 1, "{name}");
     }
     assert!(upward_imports(generator, "use super::super::{Input, scheduling};").is_empty());
+}
+
+#[test]
+fn the_comparison_of_sites_imports_no_later_module() {
+    let sources = crate::repository::tidy::sources("src/app/sites");
+    let name = |path: &std::path::Path| {
+        let inside = path.to_str().unwrap().rsplit_once("sites/").unwrap().1;
+        inside.split(['/', '.']).next().unwrap().to_owned()
+    };
+    let (_, declarations) = sources.iter().find(|(path, _)| name(path) == "mod").unwrap();
+    let position = |module: &str| declarations.find(&format!("mod {module};")).expect(module);
+
+    let import = Regex::new(r"super::(\w+)").unwrap();
+    for (path, source) in sources.iter().filter(|(path, _)| name(path) != "mod") {
+        for found in import.captures_iter(source) {
+            assert!(position(&found[1]) < position(&name(path)), "{path:?}: {}", &found[0]);
+        }
+    }
 }

@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
+use crate::app::sites::changes::Changes;
+use crate::app::sites::side::LoadedSide;
 use crate::rules::{self, Rule};
 use crate::support::base::source::Position;
 use crate::support::base::{Diagnostic, Severity, SourceMap, Span};
@@ -83,7 +85,13 @@ pub struct Finding {
 }
 
 impl Finding {
-    pub fn new(loss: &crate::compare::Loss, target: &crate::generate::project::Target) -> Self {
+    /// The losses as annotations of the project's files.
+    pub fn of_losses(changes: &Changes, new: &LoadedSide) -> Vec<Self> {
+        let Some((target, _)) = &new.compiled else { return Vec::new() };
+        changes.losses().map(|loss| Self::new(loss, target)).collect()
+    }
+
+    fn new(loss: &crate::compare::Loss, target: &crate::generate::project::Target) -> Self {
         let place = loss.line.as_deref().unwrap_or_default();
         let (file, line) = match Vec::from_iter(place.split(':'))[..] {
             [file, line, ..] => (file, line.parse().unwrap_or(1)),

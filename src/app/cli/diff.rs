@@ -5,17 +5,20 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use serde_json::json;
 
-use super::accept::Accepted;
-use super::changes::Changes;
-use super::helm::Helm;
-use super::sides::{Allowance, LoadedSide, Sides, split_allowed_impacts};
-use super::{CompileArgs, Format, path_error, print_json, print_line};
+use super::annotations::Finding;
+use super::{CompileArgs, Format, path_error, print_json, print_line, sides};
+use crate::app::sites::accept::{WHOLE_SITE, refused_removal};
+use crate::app::sites::allowance::split_allowed_impacts;
+use crate::app::sites::changes::Changes;
+use crate::app::sites::helm::Helm;
+use crate::app::sites::side::LoadedSide;
+use crate::app::sites::sides::Sides;
 use crate::compare::live::Drift;
 use crate::compare::report::{html, markdown, text};
 use crate::compare::{Comparison, Impact, live};
 use crate::generate::Compilation;
 use crate::generate::project::Target;
-use crate::support::base::names::{count_of, matches};
+use crate::support::base::names::count_of;
 use crate::support::base::{Diagnostic, Severity};
 
 #[derive(Args)]
@@ -47,6 +50,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         return diff_live(dump, arguments, &common);
     }
     let pairs = arguments.sides.read(&common)?;
+    let invalid = sides::report_invalid(&arguments.sides, &common)?;
     let removed_sites = arguments.sides.removed_sites()?;
     let is_multi_site = pairs.len() + removed_sites.len() > 1;
     let (mut passes, mut pages) = (pairs.iter().all(Option::is_some), String::new());
@@ -59,7 +63,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
                 arguments.sides.edits([&old, &new], &mut changes.design, &common)?;
         }
 
-        findings.extend(changes.findings(&new));
+        findings.extend(Finding::of_losses(&changes, &new));
         if let Some(file) = &arguments.html {
             let title = format!("{} → {}", old.name, new.name);
             html::append(
@@ -87,7 +91,8 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         changes.remarks().iter().for_each(|remark| eprintln!("{remark}"));
         passes &= changes.passes();
     }
-    arguments.sides.annotate(annotated, &findings, &common)?;
+    annotated.extend(invalid);
+    sides::annotate(&annotated, &findings, &common)?;
 
     for mut removed in removed_sites {
         let refusal = refused_removal(&mut removed, &allowed).inspect(|text| eprintln!("{text}"));
@@ -110,25 +115,6 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         }?;
     }
     Ok(i32::from(!passes))
-}
-
-/// The subject of the loss of a site.
-pub const WHOLE_SITE: &str = "the whole site";
-
-/// Why the removal of a site fails the gate, unless it is allowed.
-pub fn refused_removal(removed: &mut Accepted, allowed: &[Allowance]) -> Option<String> {
-    let is_accepted = is_allowed(allowed, Impact::DataLoss, [&removed.site, ""])
-        || removed.require(WHOLE_SITE, None).is_some();
-    (!is_accepted).then(|| removed.instructions().join("\n"))
-}
-
-/// `names` are the object and the file of a change. A pattern can contain `*`.
-pub fn is_allowed(allowed: &[Allowance], impact: Impact, names: [&str; 2]) -> bool {
-    let covers =
-        |pattern: &String| names.iter().any(|name| name == pattern || matches(pattern, name));
-    allowed.iter().any(|(allowed_impact, pattern)| {
-        *allowed_impact == impact && pattern.as_ref().is_none_or(covers)
-    })
 }
 
 fn print(
@@ -176,7 +162,7 @@ pub fn is_known(diagnostic: &Diagnostic, old: &LoadedSide) -> bool {
 fn diff_live(dump: &Path, arguments: &Arguments, common: &CompileArgs) -> Result<i32, String> {
     let text = crate::support::disk::read_as(dump, crate::support::base::limits::Kind::Evidence)?;
     let designs = arguments.sides.designs(common)?;
-    arguments.sides.annotate(Vec::new(), &[], common)?;
+    sides::annotate(&sides::report_invalid(&arguments.sides, common)?, &[], common)?;
     let mut code = i32::from(designs.iter().any(Option::is_none));
     for design in designs.into_iter().flatten() {
         let Some((_, c)) = &design.compiled else { continue };

@@ -7,6 +7,7 @@ use clap::Args;
 
 use super::options::options;
 use super::{CompileArgs, print_line, writing};
+use crate::app::sites::site::Site;
 use crate::generate::Compilation;
 use crate::generate::project::{self, Target};
 use crate::language::design::Origin;
@@ -113,7 +114,7 @@ fn sites(targets: Vec<Target>, arguments: &Arguments) -> Result<Vec<Site>, Strin
         if let Some(reason) = target.disk.fault(&target.entry) {
             return Err(reason);
         }
-        let sources = super::lock::Site::new(&target, &arguments.common)?.sources(&target.out)?;
+        let sources = Site::new(&target, &arguments.common)?.sources(&target.out)?;
         let c = compile(&sources, &target, arguments)?;
         Ok((target, c))
     };

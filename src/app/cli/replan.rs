@@ -5,9 +5,10 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::lock::{Site, is_complete, planned_lock};
+use super::lock::{is_complete, report_errors};
 use super::options::single_target;
 use super::{CompileArgs, print_line};
+use crate::app::sites::site::{Site, planned_lock};
 use crate::generate::Compilation;
 use crate::language::design::{Lock, LockFault, Remedy, replan};
 use crate::plan::lock::{
@@ -93,7 +94,7 @@ fn change_lock(
     // Rewriting the lock file would hide its other errors.
     if !is_complete(&c) || lock.faults.iter().any(|error| !matches!(error.mend, Remedy::Replan(_)))
     {
-        return site.report_errors(c);
+        return report_errors(site, c);
     }
     let released: Vec<_> =
         lock.faults.iter().filter_map(|error| arguments.path_to_release(error)).collect();
@@ -171,7 +172,7 @@ fn apply_required_moves(
 ) -> Result<i32, String> {
     // A fabric without a plan has no moves, which does not mean that it needs none.
     if !c.topology.is_complete() && !arguments.fresh {
-        return site.report_errors(c);
+        return report_errors(site, c);
     }
 
     let (lock, now) = (c.design.lock.clone(), planned_lock(&c));
@@ -182,7 +183,7 @@ fn apply_required_moves(
         return replan_fresh(site, transaction, (&lock, &rest), arguments, arguments.fresh);
     }
     if !lock.faults.is_empty() {
-        return site.report_errors(c);
+        return report_errors(site, c);
     }
 
     let unsettled = &owners(&others) - &owners(&requested);
@@ -222,7 +223,7 @@ fn replan_fresh(
 ) -> Result<i32, String> {
     let fresh = site.with_lock(rest)?;
     if !fresh.topology.is_complete() {
-        return site.report_errors(fresh);
+        return report_errors(site, fresh);
     }
     let plan = planned_lock(&fresh);
     let new = merged(rest, &without_provisional(rest, &plan, &owners(&moves(rest, &plan))));

@@ -11,11 +11,16 @@ use clap::Args;
 use serde_json::{Value, json};
 
 use super::annotations::{Finding, in_repository, sarif_with_losses};
-use super::changes::Changes;
 use super::check::{all_sites, parts, report, verdict};
-use super::diff::{is_known, refused_removal};
-use super::sides::{Allowance, Sides, split_allowed_impacts};
+use super::diff::is_known;
+use super::sides::report_invalid;
 use super::{CompileArgs, Format, build, options, print_json, print_line, test};
+use crate::app::sites::accept::{Accepted, refused_removal};
+use crate::app::sites::allowance::{Allowance, split_allowed_impacts};
+use crate::app::sites::changes::Changes;
+use crate::app::sites::helm::Helm;
+use crate::app::sites::sides::Sides;
+use crate::app::sites::site::Site;
 use crate::compare::Comparison;
 use crate::generate::Compilation;
 use crate::generate::bundle::local;
@@ -47,7 +52,7 @@ pub struct Arguments {
     #[arg(long, value_name = "SOURCE", conflicts_with_all = ["base", "comment", "sarif", "junit"])]
     init: Option<String>,
     #[command(flatten)]
-    helm: super::helm::Helm,
+    helm: Helm,
     #[command(flatten)]
     common: CompileArgs,
 }
@@ -253,7 +258,9 @@ fn site_steps(
     let mut listed = Vec::from_iter(&c.diagnostics);
     let sides = Sides::since(&arguments.base, Some(target.disk.root.join(entry)));
     let mut compare = || {
-        let (old, new) = sides.read(common)?.pop().flatten().ok_or("the design has errors")?;
+        let mut pairs = sides.read(common)?;
+        report_invalid(&sides, common)?;
+        let (old, new) = pairs.pop().flatten().ok_or("the design has errors")?;
         let added =
             listed.iter().filter(|d| d.severity > Severity::Advice && !is_known(d, &old)).count();
         checks.summary += &if added > 0 { format!(" ({added} new)") } else { String::new() };
@@ -283,7 +290,7 @@ fn site_steps(
         Ok(Step {
             reasons: changes.design.objections(&changes.accepted.needed_lines()),
             details: changes.remarks().join("\n"),
-            findings: changes.findings(&new),
+            findings: Finding::of_losses(&changes, &new),
             changes: Some(changes.design),
             ..step
         })
@@ -321,7 +328,7 @@ fn diagnostic_line(d: &Diagnostic, target: &Target, c: &Compilation) -> String {
 }
 
 fn removed_sites(base: &str, allowed: &[Allowance]) -> Vec<Step> {
-    let step = |mut removed: super::accept::Accepted| {
+    let step = |mut removed: Accepted| {
         let refusal = refused_removal(&mut removed, allowed);
         let site = &removed.site;
         let verdict = Verdict::of(refusal.is_none());
@@ -348,7 +355,7 @@ fn bundles(sites: &mut [(Target, Compilation)], common: &CompileArgs) -> Vec<Ste
         if c.has_errors() {
             return Step::new(BUNDLE, site, Verdict::NotChecked, "the design has errors");
         }
-        let locked = super::lock::Site::new(target, common);
+        let locked = Site::new(target, common);
         match locked.and_then(|site| build::outdated_bundle(&site, c)) {
             Ok(None) if local::committed(&target.out).contains(local::MAP) => {
                 let file = in_repository(&target.out.join(local::MAP));

@@ -2,9 +2,11 @@
 
 use clap::Args;
 
-use super::changes::Changes;
-use super::sides::{Sides, split_allowed_impacts};
-use super::{CompileArgs, Format, print_json, print_line};
+use super::{CompileArgs, Format, print_json, print_line, sides};
+use crate::app::sites::allowance::split_allowed_impacts;
+use crate::app::sites::changes::Changes;
+use crate::app::sites::helm::Helm;
+use crate::app::sites::sides::Sides;
 use crate::compare::{compare, rollout};
 use crate::generate::project::Target;
 use crate::support::base::escape::shell_word;
@@ -17,7 +19,7 @@ pub struct Arguments {
     #[arg(long)]
     script: bool,
     #[command(flatten)]
-    helm: super::helm::Helm,
+    helm: Helm,
     #[command(flatten)]
     common: CompileArgs,
 }
@@ -38,7 +40,7 @@ pub(super) fn command(target: Option<&Target>) -> String {
 pub fn run(arguments: &Arguments) -> Result<i32, String> {
     let (allowed, common) = split_allowed_impacts(&arguments.common);
     let pairs = arguments.sides.read(&common)?;
-    arguments.sides.annotate(Vec::new(), &[], &common)?;
+    sides::annotate(&sides::report_invalid(&arguments.sides, &common)?, &[], &common)?;
     if arguments.script && (pairs.len() > 1 || common.format == Format::Json) {
         return Err(
             "--script prints one shell script; select a site with --design, and omit --format"

@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use super::super::lock::{Site, deployed_versions, lacks_versions};
+use crate::app::sites::site::{Site, deployed_versions, lacks_versions};
 use crate::generate::bundle::backup::Backups;
 use crate::generate::bundle::saved::SavedBundle;
 use crate::generate::bundle::state::State;

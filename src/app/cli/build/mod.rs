@@ -13,10 +13,12 @@ use serde::Serialize;
 
 use super::check::{exit_code, report, report_failure, verdict};
 use super::options::check;
-use super::previous::Previous;
-use super::sides::{Allowance, load_bundle, split_allowed_impacts};
-use super::upgrade::{Compared, Upgrade};
-use super::{CompileArgs, lock, print_json, print_line, print_with, progress, writing};
+use super::{CompileArgs, lock, print_json, print_line, print_with, progress, upgrade, writing};
+use crate::app::sites::allowance::{Allowance, split_allowed_impacts};
+use crate::app::sites::previous::{Previous, require_readable};
+use crate::app::sites::side::load_bundle;
+use crate::app::sites::site::Site;
+use crate::app::sites::upgrade::{Compared, Upgrade};
 use crate::compare::report::text;
 use crate::compare::{Side, compare};
 use crate::generate::bundle::{Part, has_mode};
@@ -95,7 +97,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     let transaction = if arguments.is_writing() {
         writing::begin(&targets, &Vec::from_iter(dirs.iter().map(PathBuf::as_path)))?
     } else {
-        dirs.iter().try_for_each(|dir| super::previous::require_readable(dir))?;
+        dirs.iter().try_for_each(|dir| require_readable(dir))?;
         Transaction::default()
     };
     let mut pending = Pending { transaction, lines: Vec::new() };
@@ -132,9 +134,10 @@ fn finish(
             .iter()
             .map(|(target, c)| (target, c, output_dir(arguments, target, compilations.len() > 1))),
     );
-    let upgrades = sites.iter().map(|(target, c, dir)| upgrade(target, c, dir, allowed, arguments));
+    let upgrades =
+        sites.iter().map(|(target, c, dir)| compare_upgrade(target, c, dir, allowed, arguments));
     let upgrades = upgrades.collect::<Result<Vec<_>, _>>()?;
-    if upgrades.iter().flatten().filter(|upgrade| !upgrade.passes()).count() > 0 {
+    if upgrades.iter().flatten().filter(|compared| !upgrade::passes(compared)).count() > 0 {
         return Ok(1);
     }
 
@@ -145,8 +148,8 @@ fn finish(
     for (((target, c, dir), artifacts), upgrade) in sites.iter().zip(artifacts).zip(upgrades) {
         let files = files_for(dir, artifacts, c, arguments)?;
         if let Some(upgrade) = upgrade {
-            upgrade.print_impact(common)?;
-            upgrade.print_rollout(dir);
+            upgrade::print_impact(&upgrade, common)?;
+            upgrade::print_rollout(&upgrade, dir);
         }
         stale |= !(update_lock(target, c, arguments, &mut pending.transaction)?
             && stage_or_check(target, dir, files, c, arguments, &mut pending)?);
@@ -170,14 +173,14 @@ fn finish(
 }
 
 /// Compares a site with the bundle of an older version. Fails if this build cannot upgrade it.
-fn upgrade(
+fn compare_upgrade(
     target: &Target,
     c: &Compilation,
     dir: &Path,
     allowed: &[Allowance],
     arguments: &Arguments,
 ) -> Result<Option<Box<Compared>>, String> {
-    let site = lock::Site::new(target, &arguments.common)?;
+    let site = Site::new(target, &arguments.common)?;
     if c.design.lock.version().is_older() && (arguments.locked || !arguments.only.is_empty()) {
         let option = if arguments.locked { "--locked" } else { "--only" };
         let command = site.lock_command(&["--defaults"]);
@@ -211,7 +214,7 @@ fn update_lock(
     arguments: &Arguments,
     transaction: &mut Transaction,
 ) -> Result<bool, String> {
-    let site = lock::Site::new(target, &arguments.common)?;
+    let site = Site::new(target, &arguments.common)?;
     if arguments.locked {
         return site.is_current(c);
     }
@@ -229,8 +232,8 @@ fn check_target(
     pending: &mut Pending,
 ) -> Result<((Target, Compilation), Option<Artifacts>), String> {
     let common = &arguments.common;
-    let site = lock::Site::new(&target, common)?;
-    let previous = Previous::open(&site, dir)?;
+    let site = Site::new(&target, common)?;
+    let previous = site.previous(dir)?;
 
     let mut sources = site.sources(site.deployed_bundle(dir, true))?;
     if arguments.is_writing()
@@ -354,7 +357,7 @@ fn stage_or_check(
         return Ok(stale.is_none());
     }
     let progress = progress::begin("writing the bundle");
-    let guard = Guard { site: lock::Site::new(target, &arguments.common)?, dir, c: compilation };
+    let guard = Guard { site: Site::new(target, &arguments.common)?, dir, c: compilation };
     let written = bundle::write::stage_bundle(
         &mut pending.transaction,
         dir,
@@ -409,9 +412,9 @@ fn without_detours(path: &Path) -> PathBuf {
 }
 
 /// Describes how the bundle of a valid design differs from the one in its default directory.
-pub fn outdated_bundle(site: &lock::Site, c: &mut Compilation) -> Result<Option<String>, String> {
+pub fn outdated_bundle(site: &Site, c: &mut Compilation) -> Result<Option<String>, String> {
     let target = site.target;
-    if let Previous::Foreign(reason) = Previous::open(site, &target.out)? {
+    if let Previous::Foreign(reason) = site.previous(&target.out)? {
         return Err(reason);
     }
 

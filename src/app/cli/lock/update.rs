@@ -2,10 +2,10 @@
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 
-use super::super::previous::Previous;
-use super::super::sides::build_side;
 use super::super::{CompileArgs, print_line};
-use super::{Arguments, Site, is_bundle, is_complete, with_planned_versions};
+use super::{Arguments, is_complete, report_errors};
+use crate::app::sites::side::build_side;
+use crate::app::sites::site::{Site, is_bundle, with_planned_versions};
 use crate::compare::compare;
 use crate::compare::report::text;
 use crate::generate::Compilation;
@@ -53,7 +53,7 @@ pub(super) fn raise_versions(
         let before = site.compile()?;
         site.must_exist(&before)?;
         if !is_complete(&before) || !before.design.lock.faults.is_empty() {
-            return site.report_errors(before);
+            return report_errors(&site, before);
         }
         require_deployed_versions(&site, &before)?;
 
@@ -77,7 +77,7 @@ pub(super) fn raise_versions(
 
         let after = site.with_lock(&lock)?;
         if after.has_errors() && !before.has_errors() {
-            return site.report_errors(after);
+            return report_errors(&site, after);
         }
         report.push(format!("\n{}\n", effects(target, before, after)?));
         print_report(&report, &common)?;
@@ -95,8 +95,7 @@ pub(super) fn raise_versions(
 /// An older lock file has no versions. Only its bundle shows the ones that are not raised.
 fn require_deployed_versions(site: &Site, c: &Compilation) -> Result<(), String> {
     let out = &site.target.out;
-    if !c.design.lock.version().is_older()
-        || Previous::open(site, out)?.directory().is_some_and(is_bundle)
+    if !c.design.lock.version().is_older() || site.previous(out)?.directory().is_some_and(is_bundle)
     {
         return Ok(());
     }

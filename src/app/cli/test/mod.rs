@@ -11,8 +11,8 @@ use clap::Args;
 
 use super::options::options;
 use super::passed_strings::PassedStrings;
-use super::sides::load_bundle;
 use super::{CompileArgs, paths_in, print_line};
+use crate::app::sites::side::load_bundle;
 use crate::compare::report::text;
 use crate::compare::{Side, compare};
 use crate::generate::bundle::Part;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::Reserve;
 use crate::app::cli::CompileArgs;
-use crate::app::cli::lock::next_entries;
 use crate::app::cli::options::{compile_with, lock_of, options};
+use crate::app::sites::site::next_entries;
 use crate::generate::Compilation;
 use crate::generate::project::Target;
 use crate::language::lang::Options;

@@ -3,10 +3,9 @@
 use serde_json::{Value, json};
 
 use super::accept::{Accepted, BY_OPTION};
-use super::annotations::Finding;
-use super::diff::is_allowed;
+use super::allowance::{Allowance, is_allowed};
 use super::helm::Helm;
-use super::sides::{Allowance, LoadedSide};
+use super::side::LoadedSide;
 use crate::compare::reading::charts;
 use crate::compare::{Comparison, Impact, Loss, Side};
 
@@ -86,12 +85,6 @@ impl Changes {
 
         let edits = self.remedies.iter().map(|edit| format!("To keep what is deployed, {edit}."));
         edits.chain(self.accepted.instructions()).collect()
-    }
-
-    /// The losses as annotations of the project's files.
-    pub fn findings(&self, new: &LoadedSide) -> Vec<Finding> {
-        let Some((target, _)) = &new.compiled else { return Vec::new() };
-        self.losses().map(|loss| Finding::new(loss, target)).collect()
     }
 
     pub fn json(&self, old: &LoadedSide, new: &LoadedSide) -> Value {

@@ -6,10 +6,10 @@ use std::process::{Command, Stdio};
 
 use clap::Args;
 
-use super::path_error;
 use crate::compare::Side;
 use crate::compare::reading::charts::local_files;
 use crate::compare::reading::releases::Release;
+use crate::support::disk::path_error;
 
 #[derive(Args, Default)]
 pub struct Helm {
@@ -77,7 +77,8 @@ impl Helm {
             return Ok(archive);
         }
 
-        std::fs::create_dir_all(&chart_folder).map_err(path_error(&chart_folder))?;
+        std::fs::create_dir_all(&chart_folder)
+            .map_err(|error| path_error(&chart_folder, &error))?;
         let mut command = Command::new("helm");
         command.args(["pull", "--version", version, "--destination"]).arg(&chart_folder);
         if repository.starts_with("oci://") {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::app::cli::{CompileArgs, options};
+use crate::app::compiling::{CompileArgs, options};
 use crate::app::revision::Revision;
 use crate::generate::Compilation;
 use crate::generate::project::Target;

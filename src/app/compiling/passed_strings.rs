@@ -19,7 +19,7 @@ const HIDDEN: &str = "(hidden)";
 /// A longer string is hidden even inside a word, where an interpolation can put it.
 const LONGEST_WORD: usize = 5;
 
-pub(super) struct PassedStrings {
+pub struct PassedStrings {
     /// The parameters that got a string.
     keys: Vec<String>,
     /// With the longest first, because one can contain another.

@@ -5,8 +5,8 @@ mod split;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::edits::{self, Version};
-use super::sides::{LoadedSide, build_side};
-use super::{CompileArgs, options};
+use super::side::{LoadedSide, build_side};
+use crate::app::compiling::{CompileArgs, options};
 use crate::compare::report::causes::Cause;
 use crate::compare::{Piece, compare, patched, pieces};
 use crate::generate::bundle;

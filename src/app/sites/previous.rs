@@ -3,12 +3,13 @@
 
 use std::path::Path;
 
-use super::lock::Site;
-use super::options::compile;
+use crate::app::compiling::CompileArgs;
+use crate::app::compiling::options::compile;
 use crate::generate::bundle::owner;
 use crate::generate::bundle::saved::SavedBundle;
 use crate::generate::bundle::state::State;
 use crate::generate::bundle::write::INDEX;
+use crate::generate::project::Target;
 use crate::support::disk::{self, Disk};
 use crate::support::transaction::require_complete;
 
@@ -24,14 +25,14 @@ pub fn require_readable(dir: &Path) -> Result<(), String> {
 }
 
 /// Whether the bundle comes from another file of the same name. `project` is its recorded root.
-fn is_of_other_project(site: &Site, dir: &Path, project: Option<&str>) -> bool {
-    let design_in = |root: &Path| root.join(&site.target.entry).canonicalize().ok();
+fn is_of_other_project(target: &Target, dir: &Path, project: Option<&str>) -> bool {
+    let design_in = |root: &Path| root.join(&target.entry).canonicalize().ok();
     let source = match project {
         Some(root) => design_in(Path::new(root)),
         None => dir.canonicalize().unwrap_or_default().ancestors().find_map(design_in),
     };
     // Without that file, the project has moved.
-    source.is_some() && source != design_in(&site.target.disk.root)
+    source.is_some() && source != design_in(&target.disk.root)
 }
 
 pub enum Previous<'a> {
@@ -44,11 +45,11 @@ pub enum Previous<'a> {
 impl<'a> Previous<'a> {
     /// A bundle is another cluster's if both its design file and its cluster's name differ. So a
     /// cluster or its file can be renamed, one at a time.
-    pub fn open(site: &Site, dir: &'a Path) -> Result<Self, String> {
-        let entry = &site.target.entry;
+    pub fn open(target: &Target, common: &CompileArgs, dir: &'a Path) -> Result<Self, String> {
+        let entry = &target.entry;
         let State { design, project, .. } = State::read(dir);
         // The name is in the plan, which can be large.
-        if design.as_ref() == Some(entry) && !is_of_other_project(site, dir, project.as_deref()) {
+        if design.as_ref() == Some(entry) && !is_of_other_project(target, dir, project.as_deref()) {
             return Ok(Self::Ours(dir));
         }
 
@@ -59,7 +60,7 @@ impl<'a> Previous<'a> {
             return Ok(Self::Ours(dir));
         }
 
-        let c = compile(site.target, site.common)?;
+        let c = compile(target, common)?;
         let name = &c.design.cluster.name;
         if *name == cluster {
             return Ok(Self::Ours(dir));

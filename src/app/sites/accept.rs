@@ -5,9 +5,8 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::diff::is_allowed;
-use super::sides::Allowance;
-use crate::compare::{Change, Comparison, Topic};
+use super::allowance::{Allowance, is_allowed};
+use crate::compare::{Change, Comparison, Impact, Topic};
 
 /// Each line of this file is `SITE: SUBJECT [EXTENT] # REASON`.
 pub const FILE: &str = "aic.accept";
@@ -72,8 +71,7 @@ impl Accepted {
             match line.split_once(": ") {
                 _ if line.is_empty() || line.starts_with('#') => {}
                 Some((name, rest)) if name == site => lines.push(Line::parse(number, rest)),
-                Some((name, rest))
-                    if is_site(name) || rest.starts_with(super::diff::WHOLE_SITE) => {}
+                Some((name, rest)) if is_site(name) || rest.starts_with(WHOLE_SITE) => {}
                 _ => {
                     let problem = Some("it does not start with a design's file name and `: `");
                     lines.push(Line { problem, ..Line::parse(number, "") });
@@ -185,6 +183,16 @@ impl Accepted {
             Some(format!("{FILE}:{} accepts nothing, because {}", line.number, line.problem?))
         })
     }
+}
+
+/// The subject of the loss of a site.
+pub const WHOLE_SITE: &str = "the whole site";
+
+/// Why the removal of a site fails the gate, unless it is allowed.
+pub fn refused_removal(removed: &mut Accepted, allowed: &[Allowance]) -> Option<String> {
+    let is_accepted = is_allowed(allowed, Impact::DataLoss, [&removed.site, ""])
+        || removed.require(WHOLE_SITE, None).is_some();
+    (!is_accepted).then(|| removed.instructions().join("\n"))
 }
 
 /// A change of white space does not make a line new.
