@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use crate::generate::bundle::write::has_bundle;
 use crate::k8s::manifests::kustomize::{self, KUSTOMIZATIONS};
 use crate::k8s::manifests::yaml;
 use crate::support::base::compact::{IntoSet as _, set_of};
@@ -147,7 +148,7 @@ pub fn walk(directory: &Path, purpose: Purpose) -> Result<Walked, String> {
         let foreign = ["vendor", "node_modules", "testdata"];
         let is_foreign = is_project && foreign.iter().any(|name| entry.file_name() == *name);
         let is_unreadable = is_project && check_ignore_files(entry.path()).is_err();
-        !is_foreign && !is_unreadable && !is_bundle(entry.path())
+        !is_foreign && !is_unreadable && !has_bundle(entry.path())
     });
 
     let mut walked = Walked::default();
@@ -189,11 +190,7 @@ fn check_ignore_files(directory: &Path) -> Result<(), String> {
 
 /// What Git and aic themselves have written is no input.
 fn may_have_inputs(path: &Path, purpose: Purpose) -> bool {
-    if path.is_dir() { !path.ends_with(".git") && !is_bundle(path) } else { purpose.wants(path) }
-}
-
-fn is_bundle(path: &Path) -> bool {
-    path.join("plan.json").is_file() && path.join("README.md").is_file()
+    if path.is_dir() { !path.ends_with(".git") && !has_bundle(path) } else { purpose.wants(path) }
 }
 
 /// Every other file is read, so that a log with one wrong byte is refused instead of ignored.

@@ -10,6 +10,7 @@ mod interruptions;
 mod next_steps;
 mod orders;
 mod outputs;
+mod places;
 mod previous_bundle;
 mod prices;
 mod projects;

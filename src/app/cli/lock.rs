@@ -11,6 +11,7 @@ use super::check::{report, verdict};
 use super::options::compile;
 use super::{CompileArgs, print_line, upgrade, writing};
 use crate::app::sites::allowance::split_allowed_impacts;
+use crate::app::sites::places::require_default_place;
 use crate::app::sites::previous::require_readable;
 use crate::app::sites::site::{
     Site, deployed_versions, is_bundle, lacks_versions, next_entries, planned_lock,
@@ -85,7 +86,10 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         true => Transaction::default(),
         false => writing::begin(&targets, Vec::from_iter(arguments.from.as_deref()).as_slice())?,
     };
-    arguments.from.as_deref().map_or(Ok(()), require_readable)?;
+    match &arguments.from {
+        Some(bundle) => require_readable(bundle)?,
+        None => targets.iter().try_for_each(|it| require_default_place(it, &arguments.common))?,
+    }
 
     let mut lines = Vec::new();
     let code = if let Some(pins) = &arguments.update {

@@ -7,7 +7,7 @@ use clap::Args;
 
 use super::options::options;
 use super::{CompileArgs, print_line, writing};
-use crate::app::sites::site::Site;
+use crate::app::sites::site;
 use crate::generate::Compilation;
 use crate::generate::project::{self, Target};
 use crate::language::design::Origin;
@@ -114,7 +114,8 @@ fn sites(targets: Vec<Target>, arguments: &Arguments) -> Result<Vec<Site>, Strin
         if let Some(reason) = target.disk.fault(&target.entry) {
             return Err(reason);
         }
-        let sources = Site::new(&target, &arguments.common)?.sources(&target.out)?;
+        let site = site::Site::new(&target, &arguments.common)?;
+        let sources = site.sources(&site.bundle_directory()?)?;
         let c = compile(&sources, &target, arguments)?;
         Ok((target, c))
     };

@@ -24,6 +24,7 @@ use crate::app::sites::site::Site;
 use crate::compare::Comparison;
 use crate::generate::Compilation;
 use crate::generate::bundle::local;
+use crate::generate::bundle::write::has_bundle;
 use crate::generate::project::Target;
 use crate::support::base::compact::Order as _;
 use crate::support::base::names::count_of;
@@ -347,7 +348,9 @@ fn removed_sites(base: &str, allowed: &[Allowance]) -> Vec<Step> {
 
 /// A project that has the bundle of one site must have all of them.
 fn bundles(sites: &mut [(Target, Compilation)], common: &CompileArgs) -> Vec<Step> {
-    if !sites.iter().any(|(target, _)| target.out.join(".aic-files").is_file()) {
+    let is_built =
+        |target: &Target| target.possible_bundle_directories().iter().any(|it| has_bundle(it));
+    if !sites.iter().any(|(target, _)| is_built(target)) {
         return Vec::new();
     }
     let step = |(target, c): &mut (Target, Compilation)| {

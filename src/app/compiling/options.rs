@@ -121,7 +121,9 @@ pub fn single_target(file: Option<&Path>) -> Result<Target, String> {
 
 /// Returns whether a design was specified or exists in the current directory.
 pub fn has_design(file: Option<&Path>) -> bool {
-    file.is_some() || ["cluster.aic", "aic.toml"].iter().any(|name| Path::new(name).is_file())
+    let here = std::env::current_dir().unwrap_or_default();
+    let is_in_project = here.ancestors().any(|directory| directory.join("aic.toml").is_file());
+    file.is_some() || is_in_project || Path::new("cluster.aic").is_file()
 }
 
 /// Compiles a target and applies the rule levels from the project and the command line.

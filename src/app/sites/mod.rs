@@ -9,6 +9,8 @@ pub mod accept;
 
 pub mod previous;
 
+pub mod places;
+
 pub mod site;
 
 pub mod side;

@@ -9,6 +9,7 @@ use clap::Args;
 use super::accept::Accepted;
 use super::causes::Trials;
 use super::edits::{self, Version};
+use super::places;
 use super::side::{
     LoadedSide, Pending, acceptances, committed_bundle, empty_side, load_bundle, pair,
 };
@@ -17,6 +18,7 @@ use crate::app::compiling::CompileArgs;
 use crate::app::compiling::options::compile_revision;
 use crate::app::revision::Revision;
 use crate::compare::Comparison;
+use crate::generate::bundle::write::has_bundle;
 use crate::generate::project::{self, Target};
 use crate::generate::{Compilation, bundle};
 use crate::support::base::Sources;
@@ -65,20 +67,30 @@ impl Sides {
             return Ok(vec![pair(old, || self.load(new, None, common))?]);
         }
         let mut out = Vec::new();
-        let mut targets = project::targets(self.entry())?;
-        // The bundle of one site is compared only with that site.
-        let is_named = |target: &Target| {
-            self.old
-                .as_ref()
-                .is_some_and(|old| Path::new(old).is_dir() && target.out.ends_with(old))
-        };
-        if targets.iter().any(is_named) {
-            targets.retain(is_named);
-        }
-        for target in targets {
+        for target in self.selected_sites(common)? {
             out.push(pair(self.before(&target, common)?, || self.after(&target, common))?);
         }
         Ok(out)
+    }
+
+    /// The bundle of one site is compared only with that site.
+    fn selected_sites(&self, common: &CompileArgs) -> Result<Vec<Target>, String> {
+        let targets = project::targets(self.entry())?;
+        let Some(bundle) = self.old.as_deref().map(Path::new) else { return Ok(targets) };
+        let has_site_inside = |target: &Target| has_bundle(&bundle.join(&target.site));
+        if targets.len() == 1 || !has_bundle(bundle) || targets.iter().any(has_site_inside) {
+            return Ok(targets);
+        }
+
+        for target in targets {
+            if places::has_own_bundle(&target, common, bundle)? {
+                return Ok(vec![target]);
+            }
+        }
+        Err(format!(
+            "{} is not the bundle of a site of this project; select a site with `--design`",
+            bundle.display()
+        ))
     }
 
     /// The edits that lead from one side to the other. Also gives the comparison their causes. A
@@ -218,8 +230,13 @@ impl Sides {
     ) -> Result<Option<Pending>, String> {
         let path = Path::new(arg);
         super::previous::require_readable(path)?;
-        // With several sites, the output directory has one bundle for each.
-        if let Some(side) = load_bundle(path).or_else(|| load_bundle(&path.join(&target?.site))) {
+        if let Some(mut directory) = bundle_in(path, target) {
+            if let Some(target) = target
+                && !has_bundle(&directory)
+            {
+                directory = places::find_renamed(target, common, &directory)?.unwrap_or(directory);
+            }
+            let side = load_bundle(&directory).unwrap_or_else(|| empty_side(arg));
             return Ok(Some(Pending::Built(side.into())));
         }
         if path.exists() {
@@ -252,8 +269,12 @@ impl Sides {
                 compile_revision(revision, &sources, target, common)?
             }
             None => {
-                let old = self.old.as_deref().map(Path::new).filter(|old| old.join(PLAN).is_file());
-                Site::new(target, common)?.compile_beside(old.unwrap_or(&target.out))?
+                let site = Site::new(target, common)?;
+                let old = self.old.as_deref().and_then(|old| bundle_in(old.as_ref(), Some(target)));
+                match old {
+                    Some(old) if old.join(PLAN).is_file() => site.compile_beside(&old)?,
+                    _ => site.compile()?,
+                }
             }
         };
         let is_old_revision = revision.is_some() && self.new.as_deref() != Some(name);
@@ -277,7 +298,8 @@ impl Sides {
                 _ => Ok(None),
             };
         }
-        if let Some(previous) = Site::new(target, common)?.previous(&target.out)?.disk() {
+        let site = Site::new(target, common)?;
+        if let Some(previous) = site.previous(&site.bundle_directory()?)?.disk() {
             bundle::claims::retain(&mut compilation, &previous);
         }
         let sources: &dyn Sources = revision.map_or(&target.disk, |revision| revision);
@@ -287,6 +309,22 @@ impl Sides {
             acceptances(sources)?,
         )))
     }
+}
+
+/// The site's place in a directory that is a bundle, or that has one for each of several sites. A
+/// new site has no bundle there yet.
+fn bundle_in(directory: &Path, target: Option<&Target>) -> Option<PathBuf> {
+    let of_site = target.map(|target| directory.join(&target.site));
+    if of_site.as_deref().is_some_and(has_bundle) {
+        return of_site;
+    }
+    if has_bundle(directory) {
+        return Some(directory.to_owned());
+    }
+
+    // A project's own directory also has a bundle below it.
+    let is_project = ["cluster.aic", "aic.toml"].iter().any(|name| directory.join(name).exists());
+    if is_project || places::nested_bundles(directory).is_empty() { None } else { of_site }
 }
 
 /// Resolves an entry file, or a directory that contains `cluster.aic`.

@@ -1,8 +1,9 @@
 //! A design together with its lock file.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use super::places;
 use super::previous::Previous;
 use crate::app::compiling::CompileArgs;
 use crate::app::compiling::options::{compile_from, lock_of, require_lock};
@@ -77,7 +78,12 @@ impl<'a> Site<'a> {
 
     /// Compiles the design as the next build would.
     pub fn compile(&self) -> Result<Compilation, String> {
-        self.compile_beside(&self.target.out)
+        self.compile_beside(&self.bundle_directory()?)
+    }
+
+    /// Where the site's bundle is, even if a build would ask to move it.
+    pub fn bundle_directory(&self) -> Result<PathBuf, String> {
+        places::current_directory(self.target, self.common)
     }
 
     pub fn compile_beside(&self, bundle: &Path) -> Result<Compilation, String> {
@@ -109,7 +115,8 @@ impl<'a> Site<'a> {
     pub fn sources_of_revision<'r>(&self, files: &'r dyn Sources) -> Result<Changed<'r>, String> {
         let mut texts = BTreeMap::new();
         if let Some(text) = files.read(&self.path).filter(|text| migrate::is_older(text)) {
-            let current = self.sources(&self.target.out)?.read(&self.path).unwrap_or_default();
+            let current =
+                self.sources(&self.bundle_directory()?)?.read(&self.path).unwrap_or_default();
             let lines = versions::missing_lines(&text, &versions::in_text(&current));
             texts.insert(self.path.clone(), format!("{}\n{lines}", text.trim_end()));
         }

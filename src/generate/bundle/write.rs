@@ -19,6 +19,11 @@ use crate::support::transaction::{self, Durability, Transaction};
 /// The index file, which lists the files that aic wrote.
 pub const INDEX: &str = ".aic-files";
 
+/// Whether a build has written to this directory.
+pub fn has_bundle(directory: &Path) -> bool {
+    directory.join(INDEX).is_file()
+}
+
 /// File counts from writing a bundle.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Written {

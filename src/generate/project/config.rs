@@ -57,16 +57,52 @@ impl ProjectFile {
         entry: &str,
         sites: &[String],
     ) -> Result<Target, String> {
-        self.levels().map(|_| self.target_with(root, entry, sites))
+        self.levels()?;
+        let mut target = self.target_with(root, entry, sites);
+        if is_current_directory_below(root) {
+            target.out = root.join(&target.out);
+        }
+        Ok(target)
+    }
+
+    /// The directories that a site's bundle has with one site and with several, without their base.
+    fn bundle_directories(&self, site: &str) -> [PathBuf; 2] {
+        let pattern = self.build.out.as_deref().unwrap_or("build");
+        let alone = PathBuf::from(pattern.replace("{site}", site));
+        let among_others =
+            if pattern.contains("{site}") { alone.clone() } else { alone.join(site) };
+        [alone, among_others]
+    }
+
+    /// Each directory in which a build can have put a site's bundle, with any list of sites.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(super) fn possible_bundle_directories(&self, target: &Target) -> Vec<PathBuf> {
+        let root = target.disk.root.as_path();
+        // Before 0.14, a build in a subdirectory wrote its bundle there.
+        let bases: &[&Path] = match self.build.out {
+            Some(_) => &[root],
+            None if is_current_directory_below(root) => &[root, Path::new("")],
+            None => &[Path::new("")],
+        };
+
+        let mut directories = Vec::new();
+        for base in bases {
+            for site in [stem(&target.entry), target.entry.trim_end_matches(".aic")] {
+                directories.extend(self.bundle_directories(site).map(|it| base.join(it)));
+            }
+        }
+
+        // `build.out` can be new.
+        if self.build.out.is_some() && !target.out.exists() {
+            directories.extend(Self::default().possible_bundle_directories(target));
+        }
+        directories
     }
 
     pub(super) fn target_with(&self, root: &Path, entry: &str, sites: &[String]) -> Target {
         let site = site_name(entry, sites);
-        let pattern = self.build.out.as_deref().unwrap_or("build");
-        let mut out = PathBuf::from(pattern.replace("{site}", site));
-        if sites.len() > 1 && !pattern.contains("{site}") {
-            out.push(site);
-        }
+        let [alone, among_others] = self.bundle_directories(site);
+        let out = if sites.len() > 1 { among_others } else { alone };
         Target {
             disk: Disk { root: root.to_owned() },
             out: if self.build.out.is_some() { root.join(out) } else { out },
@@ -76,6 +112,14 @@ impl ProjectFile {
             entry: entry.to_owned(),
             levels: self.levels().unwrap_or_default(),
         }
+    }
+}
+
+/// Whether a command runs in a subdirectory of its project. It then uses the project's bundle.
+fn is_current_directory_below(root: &Path) -> bool {
+    match (Path::new(".").canonicalize(), root.canonicalize()) {
+        (Ok(here), Ok(root)) => here != root && here.starts_with(root),
+        _ => false,
     }
 }
 

@@ -176,11 +176,16 @@ impl Target {
             return Err(reason);
         }
         let project = ProjectFile::parse(&revision.read("aic.toml").unwrap_or_default())?;
-        project.target(
-            &self.disk.root,
-            &self.entry,
-            &project.entries(&self.disk.root).unwrap_or_default(),
-        )
+        let mut sites = sites::entries_in(revision)?;
+        sites.sort();
+        sites.dedup();
+        project.target(&self.disk.root, &self.entry, &sites)
+    }
+
+    /// Each directory in which a build without `-o` can have put this site's bundle.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn possible_bundle_directories(&self) -> Vec<PathBuf> {
+        ProjectFile::read(&self.disk.root).unwrap_or_default().possible_bundle_directories(self)
     }
 
     /// Reads the site's parameter file.

@@ -15,6 +15,7 @@ use super::check::{exit_code, report, report_failure, verdict};
 use super::options::check;
 use super::{CompileArgs, lock, print_json, print_line, print_with, progress, upgrade, writing};
 use crate::app::sites::allowance::{Allowance, split_allowed_impacts};
+use crate::app::sites::places;
 use crate::app::sites::previous::{Previous, require_readable};
 use crate::app::sites::side::load_bundle;
 use crate::app::sites::site::Site;
@@ -100,6 +101,9 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         dirs.iter().try_for_each(|dir| require_readable(dir))?;
         Transaction::default()
     };
+    if arguments.emit.is_none() {
+        require_places(&targets, &dirs, arguments)?;
+    }
     let mut pending = Pending { transaction, lines: Vec::new() };
 
     let sites = targets.into_iter().zip(&dirs);
@@ -109,6 +113,22 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         Some(emit) => print(emit, &compilations, &arguments.common),
         None => finish(compilations, bundles, &allowed, arguments, pending),
     }
+}
+
+/// Fails if a site would get a second bundle, or a bundle inside another.
+fn require_places(
+    targets: &[Target],
+    dirs: &[PathBuf],
+    arguments: &Arguments,
+) -> Result<(), String> {
+    for (target, dir) in targets.iter().zip(dirs) {
+        let candidates = match &arguments.out {
+            Some(out) => vec![out.clone(), out.join(&target.site)],
+            None => target.possible_bundle_directories(),
+        };
+        places::require_place(target, &arguments.common, dir, candidates)?;
+    }
+    dirs.iter().try_for_each(|dir| places::require_not_nested(dir))
 }
 
 /// Writes the bundles or, with `--check`, compares them with the bundles on disk.
@@ -414,6 +434,7 @@ fn without_detours(path: &Path) -> PathBuf {
 /// Describes how the bundle of a valid design differs from the one in its default directory.
 pub fn outdated_bundle(site: &Site, c: &mut Compilation) -> Result<Option<String>, String> {
     let target = site.target;
+    places::require_default_place(target, site.common)?;
     if let Previous::Foreign(reason) = site.previous(&target.out)? {
         return Err(reason);
     }

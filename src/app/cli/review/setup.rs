@@ -8,6 +8,7 @@ use serde_json::json;
 use super::source::Source;
 use crate::app::cli::annotations::{in_repository, repository_of};
 use crate::app::cli::{CompileArgs, options, print_line, test};
+use crate::generate::bundle::write;
 use crate::generate::project::{self, Target};
 
 use crate::support::base::escape::shell_word;
@@ -74,7 +75,7 @@ fn quoted(text: &str) -> String {
 }
 
 fn hooks(name: &str, directory: &str, sites: &[Target]) -> String {
-    let has_bundle = sites.iter().any(|site| site.out.join(".aic-files").is_file());
+    let has_bundle = sites.iter().any(|site| write::has_bundle(&site.out));
     let (aic, files) = match directory {
         "" => ("aic".to_owned(), String::new()),
         _ => {
