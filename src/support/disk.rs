@@ -2,12 +2,13 @@
 //! Writes are atomic, follow symlinks, and preserve the file's mode and line endings.
 #![allow(clippy::disallowed_methods, reason = "this module implements I/O for user files")]
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Mutex;
 
 use tempfile::{NamedTempFile, TempPath};
+use xxhash_rust::xxh3::xxh3_64;
 
 use crate::support::base::Sources;
 use crate::support::base::limits::Kind;
@@ -30,6 +31,57 @@ pub(crate) fn is_input(path: &Path) -> bool {
     INPUTS.lock().is_ok_and(|inputs| inputs.contains(&real))
 }
 
+/// A file's checksum, or `None` if it does not exist.
+pub(crate) type Fingerprint = Option<u64>;
+
+/// What each file was when a writing command first read it, by real path. Other commands keep none.
+static FIRST_READS: Mutex<Option<BTreeMap<PathBuf, Fingerprint>>> = Mutex::new(None);
+
+/// From now on, remembers what is read, so that a file that is saved later is not replaced.
+pub(crate) fn remember_reads() {
+    if let Ok(mut reads) = FIRST_READS.lock() {
+        *reads = Some(BTreeMap::new());
+    }
+}
+
+/// `bytes` is `None` for a missing file.
+fn note_read(path: &Path, bytes: Option<&[u8]>) {
+    if !FIRST_READS.lock().is_ok_and(|reads| reads.is_some()) {
+        return;
+    }
+
+    let (real, fingerprint) = (real_name(path), bytes.map(xxh3_64));
+    if let (Some(real), Ok(Some(reads))) = (real, FIRST_READS.lock().as_deref_mut()) {
+        reads.entry(real).or_insert(fingerprint);
+    }
+}
+
+/// The path without links, also of a file that does not exist.
+fn real_name(path: &Path) -> Option<PathBuf> {
+    if let Ok(real) = path.canonicalize() {
+        return Some(real);
+    }
+    let absolute = std::path::absolute(path).ok()?;
+    Some(absolute.parent()?.canonicalize().ok()?.join(absolute.file_name()?))
+}
+
+/// What the command has seen of a file, if it has looked at it.
+pub(crate) fn first_read(path: &Path) -> Option<Fingerprint> {
+    let real = real_name(path)?;
+    FIRST_READS.lock().ok()?.as_ref()?.get(&real).copied()
+}
+
+pub(crate) fn saved_meanwhile(path: &Path) -> String {
+    format!("{} was changed while the command ran, so it was not replaced", path.display())
+}
+
+/// Writes a file or a directory's entries to the disk. Some file systems cannot do so for a
+/// directory, and Windows needs write access for it.
+pub(crate) fn sync(path: &Path) -> io::Result<()> {
+    let result = std::fs::File::open(path).and_then(|file| file.sync_all());
+    if cfg!(unix) && path.is_file() { result } else { Ok(()) }
+}
+
 pub(crate) fn read_bytes(path: &Path, kind: Kind) -> io::Result<Vec<u8>> {
     note_input(path);
     peek_whole(path, kind)
@@ -50,7 +102,9 @@ pub(crate) fn peek_whole(path: &Path, kind: Kind) -> io::Result<Vec<u8>> {
     if length > kind.bytes() {
         return Err(io::Error::other(kind.refusal()));
     }
-    read_limited(file, length, kind)
+    let bytes = read_limited(file, length, kind)?;
+    note_read(path, Some(&bytes));
+    Ok(bytes)
 }
 
 /// Standard input has no length. A buffer that doubles would need twice the limit.
@@ -114,6 +168,17 @@ pub fn replace(path: &Path, text: &str) -> Result<(), String> {
 
     let persist = |staged: TempPath| Ok(staged.persist(&target)?);
     prepare(&target, text).and_then(persist).map_err(|error| path_error(path, &error))
+}
+
+/// Like [`replace`], but fails if the file was saved since the command has read `old` from it.
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) fn edit(path: &Path, old: &str, new: &str) -> Result<(), String> {
+    let target = path.canonicalize().map_err(|error| path_error(path, &error))?;
+    let staged = prepare(&target, new).map_err(|error| path_error(path, &error))?;
+    if read(path)? != old {
+        return Err(saved_meanwhile(path));
+    }
+    staged.persist(&target).map_err(|error| path_error(path, &error.error))
 }
 
 /// Writes the next version of a file beside it, with the file's mode and line endings.
@@ -192,7 +257,10 @@ impl Disk {
             return None;
         }
         let file = self.root.join(workbook::split(path).0);
-        let resolved = std::fs::canonicalize(&file).ok()?;
+        let Ok(resolved) = std::fs::canonicalize(&file) else {
+            note_read(&file, None);
+            return None;
+        };
         if !resolved.starts_with(self.symlink_boundary()) {
             return Some(Err(format!(
                 "{path} is a link to {}, which is outside the project and its Git repository",

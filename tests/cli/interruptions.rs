@@ -189,6 +189,90 @@ fn no_stopped_fix_leaves_a_mix() {
     assert!(stop_everywhere(&files, &["check", "--fix=all"], 1) > 0);
 }
 
+/// Saves a file after each change that a command makes, or after every n-th. The saved line must be
+/// in that file or in its backup. Returns how often the command has refused to go on.
+fn save_everywhere(old: &StringMap, arguments: &[&str], file: &str, every: usize) -> usize {
+    let every = if is_whole() { every } else { 3 * every };
+    let mut refusals = 0;
+    for change in (0..).step_by(every) {
+        let directory = on_disk(old);
+        if !stop(directory.path(), arguments, change, &format!("save:{file}")) {
+            break;
+        }
+
+        let files = state(directory.path());
+        let name = file.trim_start_matches("build/");
+        let is_kept =
+            files.iter().any(|(path, text)| path.ends_with(name) && text.contains("// saved"));
+        assert!(is_kept, "{arguments:?} has lost a save of {file} at change {change}");
+
+        refusals += usize::from(differences(&files, old).iter().all(|changed| changed == file));
+    }
+    refusals
+}
+
+#[test]
+fn no_save_during_a_command_is_lost() {
+    let locked = after(&project(DESIGN), &[&["lock"]]);
+    for file in ["cluster.aic", "cluster.lock"] {
+        assert!(save_everywhere(&locked, &["mv", "node", "worker"], file, 1) > 0);
+    }
+
+    let moved = with_edits(&locked, &[("192.168.1.0/24", "192.168.2.0/24")]);
+    assert!(save_everywhere(&moved, &["replan", "lan"], "cluster.lock", 1) > 0);
+
+    let misspelled = with_edits(&project(DESIGN), &[("gpus = 2", "gpuss = 2")]);
+    assert!(save_everywhere(&misspelled, &["check", "--fix=all"], "cluster.aic", 1) > 0);
+
+    let untidy = with_edits(&project(DESIGN), &[("gpus = 2", "gpus   = 2")]);
+    assert!(save_everywhere(&untidy, &["fmt"], "cluster.aic", 1) > 0);
+
+    assert!(save_everywhere(&project(DESIGN), &["lock"], "cluster.lock", 1) > 0);
+    for file in ["cluster.lock", "build/README.md", "build/hosts/nics.csv"] {
+        assert!(save_everywhere(&grown(), &["build"], file, 7) > 0);
+    }
+}
+
+#[test]
+fn the_command_that_completes_a_record_names_the_backup() {
+    let old = grown();
+    for change in (0..).step_by(5) {
+        let directory = on_disk(&old);
+        assert!(stop(directory.path(), &["build"], change, "kill"));
+        if directory.path().join(RECORDS[0]).exists() {
+            let (_, _, errors) = aic(directory.path(), &["build"]);
+            assert!(errors.contains("README.md; copies are in"), "{errors}");
+            return;
+        }
+    }
+}
+
+#[test]
+fn a_record_of_0_13_is_completed() {
+    let record = r#"{"format":1,"steps":[
+        {"target":"notes.txt","staged":".a.aic-new","old":null,"new":1},
+        {"target":"gone.txt","staged":null,"old":null,"new":null}]}"#;
+    let files = [("cluster.aic", DESIGN), (".a.aic-new", "text"), (".aic-pending", record)];
+    let files = StringMap::from_iter(files.map(|(name, text)| (name.into(), text.into())));
+    assert_eq!(after(&files, &[&["lock"]])["notes.txt"], "text");
+}
+
+#[test]
+fn a_bundle_in_a_read_only_directory_keeps_its_backups_inside() {
+    let directory = on_disk(&after(&project(DESIGN), &[&["build", "-o", "fixed/out"]]));
+    let set_mode = |mode| {
+        let mode = std::os::unix::fs::PermissionsExt::from_mode(mode);
+        std::fs::set_permissions(directory.path().join("fixed"), mode).unwrap();
+    };
+    std::fs::write(directory.path().join("fixed/out/README.md"), "mine").unwrap();
+
+    set_mode(0o555);
+    let (status, _, errors) = aic(directory.path(), &["build", "-o", "fixed/out"]);
+    set_mode(0o755);
+    assert_eq!(status, 0, "{errors}");
+    assert_eq!(state(directory.path())["fixed/out/.aic.backup/1/README.md"], "mine");
+}
+
 /// A rename that was killed after it had written its record.
 fn with_record() -> tempfile::TempDir {
     for change in 0.. {

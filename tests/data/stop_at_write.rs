@@ -1,7 +1,8 @@
 //! A library for `LD_PRELOAD` that stops a program at one of its changes to the file system.
 //!
 //! `STOP_AT` is the number of that change, from 0. With `STOP_BY=kill` the process dies before it.
-//! Otherwise that one call fails, as on a full disk. Either way, the library prints a line.
+//! With `STOP_BY=save:FILE`, that file gets another line after the change, as from an editor.
+//! Otherwise that one call fails, as on a full disk. In each case, the library prints a line.
 
 use std::ffi::{c_char, c_int, c_uint, c_void};
 use std::mem::transmute;
@@ -20,37 +21,51 @@ unsafe extern "C" {
 
 static CHANGES: AtomicUsize = AtomicUsize::new(0);
 
-/// Counts a change, and returns whether it fails.
-fn fails() -> bool {
+/// Counts a change. Returns the value of `STOP_BY` if it is the one at which to stop.
+fn means_of_stop() -> Option<String> {
     let number = CHANGES.fetch_add(1, Ordering::SeqCst);
     if std::env::var("STOP_AT") != Ok(number.to_string()) {
-        return false;
+        return None;
     }
 
     eprintln!("[stopped]");
+    std::env::var("STOP_BY").ok()
+}
+
+fn save(path: &str) {
+    let mut file = std::fs::File::options().append(true).create(true).open(path).unwrap();
+    std::io::Write::write_all(&mut file, b"\n// saved\n").unwrap();
+}
+
+fn fail(means: &str) {
     // SAFETY: these functions of the C library have no preconditions.
     unsafe {
-        if std::env::var("STOP_BY").is_ok_and(|means| means == "kill") {
+        if means == "kill" {
             raise(SIGKILL);
         }
         *__errno_location() = ENOSPC;
     }
-    true
 }
 
 macro_rules! intercept {
     ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty, if $is_change:expr;)*) => {$(
         #[unsafe(no_mangle)]
         unsafe extern "C" fn $name($($argument: $type),*) -> $result {
-            if $is_change && fails() {
+            let means = if $is_change { means_of_stop() } else { None };
+            let saved = means.as_deref().and_then(|means| means.strip_prefix("save:"));
+            if let (Some(means), None) = (&means, saved) {
+                fail(means);
                 return -1;
             }
+
             // SAFETY: the C library's function has this signature, and gets the caller's arguments.
-            unsafe {
+            let result = unsafe {
                 let address = dlsym(RTLD_NEXT, concat!(stringify!($name), "\0").as_ptr().cast());
                 let real: unsafe extern "C" fn($($type),*) -> $result = transmute(address);
                 real($($argument),*)
-            }
+            };
+            saved.inspect(|path| save(path));
+            result
         }
     )*};
 }

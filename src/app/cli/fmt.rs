@@ -85,7 +85,7 @@ fn rewrite(file: &Path, arguments: &Arguments) -> Result<bool, String> {
     if arguments.check || arguments.diff {
         show(arguments, &name, &text, &formatted)?;
     } else {
-        crate::support::disk::replace(file, &formatted)?;
+        crate::support::disk::edit(file, &text, &formatted)?;
         print_line(&name)?;
     }
     Ok(true)

@@ -43,7 +43,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     let mut transaction = writing::begin(&targets, &[])?;
 
     let sites = sites(targets, arguments)?;
-    if !transaction.completed_records().is_empty() && is_renamed(&sites, arguments) {
+    if !transaction.completion_notes().is_empty() && is_renamed(&sites, arguments) {
         return print_line(&format!("renamed `{}` to `{}`", arguments.old, arguments.new));
     }
 

@@ -12,9 +12,7 @@ pub fn begin(targets: &[Target], outputs: &[&Path]) -> Result<Transaction, Strin
     let outputs = Vec::from_iter(defaults.chain(outputs.iter().copied()));
 
     let transaction = Transaction::begin(&first.disk.root, &outputs)?;
-    for record in transaction.completed_records() {
-        eprintln!("note: completed the changes in {}", record.display());
-    }
+    transaction.completion_notes().iter().for_each(|note| eprintln!("{note}"));
     Ok(transaction)
 }
 

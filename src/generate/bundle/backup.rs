@@ -2,11 +2,13 @@
 //! them. The copies are staged, so a backup is complete or absent.
 #![allow(clippy::disallowed_methods, reason = "the backups are on disk")]
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
+use crate::support::disk;
 use crate::support::transaction::{Staged, Transaction, backup_workspace, backups};
 
 /// An edited file can contain a secret.
@@ -30,22 +32,27 @@ impl<'a> Backups<'a> {
         let is_free = |it: &u32| !self.numbers.contains(it) && !root.join(it.to_string()).exists();
         let number = (1..u32::MAX).find(is_free).ok_or(io::ErrorKind::AlreadyExists)?;
 
-        let staged = self.workspace()?.join(number.to_string());
+        let workspace = self.workspace()?;
+        let staged = workspace.join(number.to_string());
+        let mut written = BTreeSet::new();
         for path in paths {
             let copy = staged.join(path);
             copy.parent().map_or(Ok(()), std::fs::create_dir_all)?;
-            std::fs::copy(self.bundle.join(path), copy)?;
+            std::fs::copy(self.bundle.join(path), &copy)?;
+            written.extend(
+                copy.ancestors().take_while(|it| it.starts_with(&workspace)).map(Path::to_owned),
+            );
         }
+
+        // Once the original is replaced, this is the only copy of an edit.
+        written.iter().try_for_each(|path| disk::sync(path))?;
         self.numbers.push(number);
         Ok(root.join(number.to_string()))
     }
 
     /// Stages a copy of the whole bundle. The result is relative if it is below this directory.
     #[cfg(not(target_arch = "wasm32"))]
-    pub(crate) fn add_bundle(
-        &mut self,
-        listed: &std::collections::BTreeSet<String>,
-    ) -> io::Result<PathBuf> {
+    pub(crate) fn add_bundle(&mut self, listed: &BTreeSet<String>) -> io::Result<PathBuf> {
         use super::{local::CHECKSUMS, state, write};
 
         let mut paths = Vec::from_iter(listed.iter().filter(|it| write::is_inside(it)).cloned());

@@ -2,7 +2,8 @@
 //!
 //! A command stages each new file under a temporary name. It then records the pending renames and
 //! removals in one file, and performs them. A failure before that record changes nothing, and the
-//! next writing command completes a record that it finds.
+//! next writing command completes a record that it finds. A target that was saved after the command
+//! had read it is never replaced.
 #![allow(clippy::disallowed_methods, reason = "this module implements I/O for user files")]
 
 mod locks;
@@ -35,8 +36,8 @@ pub struct Transaction {
     created: Vec<PathBuf>,
     /// What the user learns if the changes are made.
     notes: Vec<String>,
-    /// The records of interrupted commands that it has completed.
-    completed: Vec<PathBuf>,
+    /// What the user learns about the interrupted commands that it has completed.
+    completion_notes: Vec<String>,
     locks: Locks,
 }
 
@@ -90,8 +91,10 @@ impl Transaction {
         }
         for place in &places {
             if let Some(record) = Record::read(place)? {
-                record.complete(&allowed)?;
-                transaction.completed.push(record::path(place));
+                let notes = record.complete(&allowed)?;
+                let done =
+                    format!("note: completed the changes in {}", record::path(place).display());
+                transaction.completion_notes.extend([done].into_iter().chain(notes));
             }
         }
 
@@ -99,6 +102,7 @@ impl Transaction {
         for output in outputs {
             let _ = std::fs::remove_dir_all(backup_workspace(output));
         }
+        disk::remember_reads();
         Ok(transaction)
     }
 
@@ -188,8 +192,8 @@ impl Transaction {
     }
 
     #[must_use]
-    pub fn completed_records(&self) -> &[PathBuf] {
-        &self.completed
+    pub fn completion_notes(&self) -> &[String] {
+        &self.completion_notes
     }
 
     /// Whether no staged file is outside a directory.
@@ -201,13 +205,22 @@ impl Transaction {
     /// Makes the changes, with the record in `place`. Returns the notes for the user.
     ///
     /// # Errors
-    /// Fails on an I/O error. Either nothing has changed, or the message names the record.
+    /// Fails on an I/O error, or if a target was saved since it was read. Either nothing has
+    /// changed, or the message names the record.
     pub fn commit(mut self, place: &Path) -> Result<Vec<String>, String> {
         let record = self.record(place)?;
 
         // One rename needs no record, because it is atomic.
-        if record.steps.len() > 1 {
+        let needs_record = record.steps.len() > 1;
+        if needs_record {
             record.write()?;
+        }
+        if let Err(error) = record.require_unchanged() {
+            record.delete()?;
+            return Err(format!("{error}. Nothing was written; run the command again"));
+        }
+
+        if needs_record {
             self.keep_staged_files();
             record.perform().map_err(|error| {
                 let name = record::path(place);
@@ -228,7 +241,11 @@ impl Transaction {
     }
 
     fn record(&self, place: &Path) -> Result<Record, String> {
-        let old = |target: &Path| fingerprint(target).map_err(|error| path_error(target, &error));
+        let old = |target: &Path| match disk::first_read(target) {
+            // A rename replaces the link, and not the file that was read through it.
+            Some(seen) if !target.is_symlink() => Ok(seen),
+            _ => fingerprint(target).map_err(|error| path_error(target, &error)),
+        };
 
         let mut steps = Vec::new();
         for target in &self.removals {
@@ -244,7 +261,7 @@ impl Transaction {
         let (mut steps, later): (Vec<_>, Vec<_>) =
             steps.into_iter().partition(|step| self.backups.contains(&step.target));
         steps.extend(later);
-        Ok(Record { place: place.to_owned(), steps })
+        Ok(Record { place: place.to_owned(), steps, notes: self.notes.clone() })
     }
 
     fn keep_staged_files(&mut self) {
@@ -290,22 +307,43 @@ pub(crate) fn require_complete(place: &Path) -> Result<(), String> {
     ))
 }
 
+const BACKUP_SUFFIX: &str = ".backup";
+
 /// The directory with the backups of a bundle.
 pub(crate) fn backups(output: &Path) -> PathBuf {
-    beside(output, "", ".backup")
+    beside(output, "", BACKUP_SUFFIX)
 }
 
 /// Where the backups are staged. Other projects can share its parent, so its name is not random.
 pub(crate) fn backup_workspace(output: &Path) -> PathBuf {
-    beside(output, ".", &format!(".backup{}", disk::TEMPORARY_SUFFIX))
+    beside(output, ".", &format!("{BACKUP_SUFFIX}{}", disk::TEMPORARY_SUFFIX))
 }
 
 fn beside(directory: &Path, prefix: &str, suffix: &str) -> PathBuf {
     let real = directory.canonicalize().unwrap_or_else(|_| directory.to_owned());
+    if !has_room_beside(&real) {
+        return real.join(format!(".aic{suffix}"));
+    }
+
     let mut name = std::ffi::OsString::from(prefix);
     name.push(real.file_name().unwrap_or_default());
     name.push(suffix);
     real.with_file_name(name)
+}
+
+/// The parent of a mount point is another file system, which is often read-only or temporary.
+fn has_room_beside(directory: &Path) -> bool {
+    let (Ok(inner), Ok(outer)) = (directory.metadata(), parent(directory).metadata()) else {
+        return true;
+    };
+    #[cfg(unix)]
+    let is_mount_point = {
+        use std::os::unix::fs::MetadataExt as _;
+        inner.dev() != outer.dev()
+    };
+    #[cfg(not(unix))]
+    let is_mount_point = !inner.is_dir();
+    !is_mount_point && !outer.permissions().readonly()
 }
 
 /// The parent of a bare name is the current directory.

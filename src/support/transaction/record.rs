@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{Xxh3Default, xxh3_64};
 
-use super::parent;
+use super::{BACKUP_SUFFIX, parent};
 use crate::support::base::names::some_of;
 use crate::support::disk::{self, is_temporary, path_error};
 
@@ -23,6 +23,8 @@ pub(super) struct Record {
     /// The directory of the file.
     pub place: PathBuf,
     pub steps: Vec<Step>,
+    /// What the user learns when the changes are made, such as the name of a backup.
+    pub notes: Vec<String>,
 }
 
 /// In the file, a path is relative to the record if it is below the record's parent.
@@ -44,6 +46,8 @@ pub(super) struct Step {
 struct Stored {
     format: u32,
     steps: Vec<Step>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    notes: Vec<String>,
 }
 
 impl Record {
@@ -65,7 +69,10 @@ impl Record {
             step.link = step.link.take().map(|link| place.join(link));
             step.staged = step.staged.take().map(|staged| place.join(staged));
         }
-        Ok(Some(Self { place: place.to_owned(), steps }))
+
+        // Anyone can have written the record, and the notes reach a terminal.
+        let notes = stored.notes.iter().map(|note| note.replace(char::is_control, " ")).collect();
+        Ok(Some(Self { place: place.to_owned(), steps, notes }))
     }
 
     pub fn write(&self) -> Result<(), String> {
@@ -83,16 +90,23 @@ impl Record {
             steps.push(Step { target, link: link?, staged: staged?, ..*step });
         }
 
-        let text = serde_json::to_vec(&Stored { format: FORMAT, steps })?;
+        let text =
+            serde_json::to_vec(&Stored { format: FORMAT, steps, notes: self.notes.clone() })?;
         disk::exchange(file, |out| {
             out.write_all(&text)?;
             out.sync_all()
-        })
+        })?;
+        disk::sync(&self.place)
+    }
+
+    pub fn require_unchanged(&self) -> Result<(), String> {
+        self.steps.iter().try_for_each(Step::require_unchanged)
     }
 
     /// Makes the changes that remain of an interrupted command. Anyone can have written the record,
     /// so it changes nothing unless every step is within `allowed` and over an unchanged file.
-    pub fn complete(mut self, allowed: &[PathBuf]) -> Result<(), String> {
+    /// Returns its notes.
+    pub fn complete(mut self, allowed: &[PathBuf]) -> Result<Vec<String>, String> {
         let allowed = Vec::from_iter(allowed.iter().filter_map(|path| real(path).ok()));
 
         for step in &self.steps {
@@ -106,7 +120,8 @@ impl Record {
 
         let mut remains = remains.into_iter();
         self.steps.retain(|_step| remains.next() == Some(true));
-        self.perform()
+        self.perform()?;
+        Ok(self.notes)
     }
 
     /// Deleting the record would leave a mix, so the user must know which files are which.
@@ -134,14 +149,15 @@ impl Record {
 
     /// Makes all changes, and then deletes the record.
     pub fn perform(&self) -> Result<(), String> {
-        for Step { target, staged, .. } in &self.steps {
-            let result = match staged {
-                Some(staged) => fs::rename(staged, target),
-                None => remove(target),
-            };
-            result.map_err(|error| path_error(target, &error))?;
+        for step in &self.steps {
+            // Many renames take long enough for a save.
+            step.require_unchanged()?;
+            step.perform().map_err(|error| path_error(&step.target, &error))?;
         }
+        self.delete()
+    }
 
+    pub fn delete(&self) -> Result<(), String> {
         let file = path(&self.place);
         match fs::remove_file(&file) {
             Err(error) if file.exists() => Err(path_error(&file, &error)),
@@ -162,6 +178,28 @@ fn refusal(place: &Path, reason: &str) -> String {
 }
 
 impl Step {
+    fn require_unchanged(&self) -> Result<(), String> {
+        let now = fingerprint(&self.target).map_err(|error| path_error(&self.target, &error))?;
+        // A removal can have made room for the file.
+        if now.is_none() || now == self.old {
+            return Ok(());
+        }
+        Err(disk::saved_meanwhile(&self.target))
+    }
+
+    fn perform(&self) -> io::Result<()> {
+        let Some(staged) = &self.staged else { return remove(&self.target) };
+        fs::rename(staged, &self.target)?;
+
+        // A backup has its name on disk before any original is replaced.
+        let directory = parent(&self.target);
+        let is_backups = |path: &Path| path.to_string_lossy().ends_with(BACKUP_SUFFIX);
+        if is_backups(&self.target) || is_backups(directory) {
+            disk::sync(directory)?;
+        }
+        Ok(())
+    }
+
     fn check_paths(&self, allowed: &[PathBuf]) -> Result<(), String> {
         let linked = self.linked_directory(allowed);
         let is_allowed = |path: &Path| {
