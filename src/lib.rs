@@ -38,6 +38,15 @@
 )]
 #![deny(missing_docs)]
 #![forbid(unsafe_code)]
+#![warn(clippy::print_stderr, reason = "it panics on a closed pipe; use `notify!`")]
+
+/// Prints a line to standard error. If nobody reads it any more, the command still does its work.
+macro_rules! notify {
+    ($($argument:tt)*) => {{
+        use std::io::Write as _;
+        let _ = writeln!(std::io::stderr(), $($argument)*);
+    }};
+}
 
 // The parts, in order. Each imports only the parts above it. The blank lines stop rustfmt from
 // sorting them.

@@ -65,7 +65,7 @@ pub fn find(paths: &[PathBuf], purpose: Purpose) -> Result<Vec<(PathBuf, Selecte
     skipped.retain(|path| !is_named(path));
     if !skipped.is_empty() {
         let names = Vec::from_iter(skipped.iter().map(|path| name(path)));
-        eprintln!("note: skipped {}; to read one, name it", list_of(&names, "and"));
+        notify!("note: skipped {}; to read one, name it", list_of(&names, "and"));
     }
     Ok(found)
 }

@@ -374,3 +374,32 @@ fn a_record_is_completed_through_a_link_in_the_repository() {
         }
     }
 }
+
+#[test]
+fn a_closed_pipe_does_not_stop_a_build() {
+    let directory = on_disk(&project(&format!("{DESIGN}param unused : Int = 1\n")));
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+
+    let mut build = Command::new(env!("CARGO_BIN_EXE_aic"));
+    build.current_dir(directory.path()).arg("build");
+    let status = build.stdout(writer.try_clone().unwrap()).stderr(writer).status().unwrap();
+    assert!(status.success() && directory.path().join("build/plan.json").is_file());
+}
+
+#[test]
+fn a_command_says_that_it_waits_for_another() {
+    let directory = on_disk(&project(DESIGN));
+    let other = std::fs::File::open(directory.path()).unwrap();
+    other.lock().unwrap();
+
+    let mut lock = Command::new(env!("CARGO_BIN_EXE_aic"));
+    lock.current_dir(directory.path()).args(["lock", "-q"]).stderr(std::process::Stdio::piped());
+    let mut waiting = lock.spawn().unwrap();
+    let mut errors =
+        std::io::BufRead::lines(std::io::BufReader::new(waiting.stderr.take().unwrap()));
+    assert!(errors.next().unwrap().unwrap().contains("waiting for another `aic` command"));
+
+    other.unlock().unwrap();
+    assert!(waiting.wait().unwrap().success());
+}

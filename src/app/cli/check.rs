@@ -85,7 +85,7 @@ pub(super) fn all_sites() -> Result<Vec<Target>, String> {
     let root = targets.first().map(|target| &target.disk.root);
     if let Some(root) = root.filter(|root| root.join("aic.toml").is_file()) {
         for warning in project::unmatched_sites(root)? {
-            eprintln!("warning: aic.toml: {warning}");
+            notify!("warning: aic.toml: {warning}");
         }
     }
     Ok(targets)
@@ -150,7 +150,7 @@ fn check_target(target: Target, common: &CompileArgs) -> Result<(Target, Compila
 fn print_verdict(target: &Target, c: &Compilation, arguments: &Arguments) -> Result<(), String> {
     let mut lines = if arguments.list_skipped { skipped::lines(c) } else { Vec::new() };
     if !arguments.common.shows_status() {
-        lines.iter().for_each(|line| eprintln!("{line}"));
+        lines.iter().for_each(|line| notify!("{line}"));
         return Ok(());
     }
 
@@ -353,7 +353,7 @@ fn show(c: &Compilation, common: &CompileArgs, least: Severity) {
     let mut groups = group_duplicates(c.diagnostics.iter().filter(wanted));
     groups.order_by_key(|(first, _)| first.severity == Severity::Advice);
     for (diagnostic, others) in groups.iter().take(MAX_SHOWN) {
-        eprintln!("{}", render::human(diagnostic, &c.sources, color, true));
+        notify!("{}", render::human(diagnostic, &c.sources, color, true));
         show_duplicates(others, &c.sources);
     }
     show_rest(groups.len().saturating_sub(MAX_SHOWN));
@@ -365,21 +365,25 @@ fn show(c: &Compilation, common: &CompileArgs, least: Severity) {
 fn show_rest(count: usize) {
     if count > 0 {
         let more = names::grouped(count as i128);
-        eprintln!("and {more} more messages; use `--format json` to list all\n");
+        notify!("and {more} more messages; use `--format json` to list all\n");
     }
 }
 
 fn show_duplicates(others: &[&Diagnostic], sources: &SourceMap) {
     if !others.is_empty() {
-        eprintln!("  repeated {}: {}\n", times(others.len()), locations(others, sources));
+        notify!("  repeated {}: {}\n", times(others.len()), locations(others, sources));
     }
 }
 
 fn show_counters(c: &Counters) {
-    eprintln!(
+    notify!(
         "parsed {} bytes and {} of the standard library, evaluated {} expressions, planned {} \
         links, ran {} rules",
-        c.bytes, c.std_bytes, c.expressions, c.links, c.rules
+        c.bytes,
+        c.std_bytes,
+        c.expressions,
+        c.links,
+        c.rules
     );
 }
 

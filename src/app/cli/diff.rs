@@ -88,14 +88,14 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
                 note_new_warnings(&old, &new);
             }
         }
-        changes.remarks().iter().for_each(|remark| eprintln!("{remark}"));
+        changes.remarks().iter().for_each(|remark| notify!("{remark}"));
         passes &= changes.passes();
     }
     annotated.extend(invalid);
     sides::annotate(&annotated, &findings, &common)?;
 
     for mut removed in removed_sites {
-        let refusal = refused_removal(&mut removed, &allowed).inspect(|text| eprintln!("{text}"));
+        let refusal = refused_removal(&mut removed, &allowed).inspect(|text| notify!("{text}"));
         passes &= refusal.is_none();
 
         let site = &removed.site;
@@ -149,7 +149,7 @@ fn note_new_warnings(old: &LoadedSide, new: &LoadedSide) {
     let count = all.filter(|d| d.severity == Severity::Warning && !is_known(d, old)).count();
     if count > 0 && old.compiled.is_some() {
         let warnings = count_of(count, "new warning");
-        eprintln!("note: {} has {warnings}; run `aic check` for details", new.name);
+        notify!("note: {} has {warnings}; run `aic check` for details", new.name);
     }
 }
 
@@ -171,7 +171,7 @@ fn diff_live(dump: &Path, arguments: &Arguments, common: &CompileArgs) -> Result
         code = code.max(i32::from(!drift.is_empty()));
         print_drift(&drift, common.format)?;
         if common.format == Format::Json {
-            eprintln!("{coverage}");
+            notify!("{coverage}");
         } else {
             print_line(&coverage)?;
         }

@@ -1,6 +1,7 @@
 //! `aic eval`: prints the value of an expression, such as `training.gpus`, in a design and its
 //! plan. The expression is an argument, a line of standard input, or typed at a prompt.
 
+use std::io::Write as _;
 use std::io::{BufRead as _, IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
 
@@ -177,7 +178,7 @@ fn evaluate(target: &Target, common: &CompileArgs, expression: &str) -> Result<i
 fn print_diagnostics(found: &[&Diagnostic], c: &Compilation) {
     let color = std::io::stderr().is_terminal();
     for diagnostic in found {
-        eprint!("{}", render::human(diagnostic, &c.sources, color, true));
+        _ = write!(std::io::stderr(), "{}", render::human(diagnostic, &c.sources, color, true));
     }
 }
 

@@ -62,7 +62,7 @@ fn export_design(
         Format::Dot => export::files(c, export::Format::Dot),
         Format::Containerlab => {
             for omission in export::containerlab::omissions(c) {
-                eprintln!("warning: {omission}");
+                notify!("warning: {omission}");
             }
             if !export::containerlab::has_nodes(c) {
                 return Err("no switch of the design can run in containerlab".into());

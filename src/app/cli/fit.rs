@@ -161,7 +161,7 @@ fn print(arguments: &Arguments, lang: &Lang, c: Option<&Compilation>) -> Result<
         return Err(format!("{} was not checked, because {reason}{next_step}", model.hub));
     }
     if arguments.context > Some(model.context) {
-        eprintln!("note: a context above {} tokens needs RoPE scaling", model.context);
+        notify!("note: a context above {} tokens needs RoPE scaling", model.context);
     }
     let model = LanguageModel { context: arguments.context.unwrap_or(model.context), ..model };
 
@@ -269,7 +269,7 @@ fn pool_tables(model: &LanguageModel, c: &Compilation, load: Option<Load>) -> Ve
         pool.gpu.as_ref().is_some_and(|gpu| gpu.mig.is_none() && gpu.partition.is_none())
     }) {
         if Gpus::of(design, pool).is_some_and(|gpus| gpus.replicas() > 1) {
-            eprintln!(
+            notify!(
                 "note: pool `{}` shares its GPUs, but its table is for whole GPUs; to check a \
                 share, declare the workload and run `aic check`",
                 pool.name
@@ -278,7 +278,7 @@ fn pool_tables(model: &LanguageModel, c: &Compilation, load: Option<Load>) -> Ve
 
         for gpu in design.gpu_models(pool) {
             if gpu.product.is_assumed() {
-                eprintln!("note: the memory of GPU `{}` is assumed", gpu.name);
+                notify!("note: the memory of GPU `{}` is assumed", gpu.name);
             }
             let systems =
                 pool.hosts.iter().map(|host| &design.hosts[*host].system).filter(|system| {

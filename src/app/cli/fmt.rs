@@ -64,7 +64,7 @@ fn files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
         } else if FileKind::on_disk(path).is_design() {
             files.push(path.clone());
         } else {
-            eprintln!("note: {} is not a design, so it is not formatted", path.display());
+            notify!("note: {} is not a design, so it is not formatted", path.display());
         }
     }
     Ok(files)

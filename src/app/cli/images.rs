@@ -34,7 +34,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         return Ok(code);
     }
     for gap in set_of(compilations.iter().flat_map(|(_, c)| images::gaps(c))) {
-        eprintln!("not listed: {gap}");
+        notify!("not listed: {gap}");
     }
     let pulled = compilations.iter().flat_map(|(_, c)| images_of(c)).collect();
     print(&pulled, common.format)

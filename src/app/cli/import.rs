@@ -68,7 +68,7 @@ pub fn run(Arguments { paths, out }: &Arguments) -> Result<i32, String> {
 fn report(imported: &Imported, design: &str) -> Result<i32, String> {
     let c = &imported.compilation;
     for error in c.diagnostics.iter().filter(|d| d.severity == Severity::Error) {
-        eprintln!("{}", render::human(error, &c.sources, false, true));
+        notify!("{}", render::human(error, &c.sources, false, true));
     }
     let notes: String = imported.notes.iter().map(|note| format!("note: {note}\n")).collect();
     print_line(&format!(

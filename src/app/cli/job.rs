@@ -45,7 +45,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     let at = c.design.workloads[id].at.whole;
     for diagnostic in c.diagnostics.iter().filter(|d| d.points_into(at) && !arguments.common.quiet)
     {
-        eprintln!("{}", super::render::human(diagnostic, &c.sources, false, true));
+        notify!("{}", super::render::human(diagnostic, &c.sources, false, true));
     }
     check_quota(&c, id)?;
 
@@ -77,7 +77,7 @@ fn check_needs(
     let common = CompileArgs { set: Vec::new(), ..arguments.common.clone() };
     let built = super::options::compile(&single_target(arguments.design.as_deref())?, &common)?;
     if built.has_errors() {
-        eprintln!("not checked: the objects that this run needs, because the design needs `--set`");
+        notify!("not checked: the objects that this run needs, because the design needs `--set`");
         return Ok(());
     }
 

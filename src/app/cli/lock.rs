@@ -173,7 +173,7 @@ fn upgrade_defaults(
             passes &= upgrade::passes(&compared);
         } else {
             migrate::keep_pod_network(&c.design)?;
-            eprintln!("not checked: {} has no bundle, so nothing was compared", target.entry);
+            notify!("not checked: {} has no bundle, so nothing was compared", target.entry);
         }
         converted.push((site, next_entries(&c)));
     }
@@ -255,7 +255,7 @@ fn next_lock(
 
     let problem =
         if c.has_errors() { "has errors" } else { "conflicts with the locked assignments" };
-    eprintln!(
+    notify!(
         "warning: {} {problem}, so only the deployed hardware is recorded; run `aic check`",
         site.target.entry
     );
@@ -338,7 +338,7 @@ fn recover(c: &Compilation, folder: &Path) -> Result<Lock, String> {
         saved.require_intact(has_assignments).map_err(|error| format!("{name}/{error}"))?;
     }
     if is_bundle(folder) && saved.is_none_or(|saved| saved.lacks_checksums()) {
-        eprintln!("warning: {name} has no checksums, so it was not checked for edits");
+        notify!("warning: {name} has no checksums, so it was not checked for edits");
     }
     Ok(lock)
 }
@@ -386,6 +386,6 @@ fn device_summary(lock: &Lock) -> String {
 pub fn report_errors(site: &Site, c: Compilation) -> Result<i32, String> {
     let verdict = verdict(&c);
     report(&[(site.target.clone(), c)], site.common)?;
-    eprintln!("{}: {verdict}; {} was not written", site.target.entry, site.path);
+    notify!("{}: {verdict}; {} was not written", site.target.entry, site.path);
     Ok(1)
 }

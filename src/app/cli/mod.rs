@@ -146,7 +146,7 @@ pub fn main() -> i32 {
     let command = || Cli::command().mut_subcommands(line::with_output_options);
     let matches = command().try_get_matches_from(&words);
     if let Some(note) = matches.as_ref().ok().and_then(line::unused_format) {
-        eprintln!("{note}");
+        notify!("{note}");
     }
 
     let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
@@ -167,7 +167,7 @@ pub fn main() -> i32 {
     let entered =
         cli.directory.as_deref().map(|dir| std::env::set_current_dir(dir).map_err(path_error(dir)));
     entered.transpose().and_then(|_| run(cli.command)).unwrap_or_else(|message| {
-        eprintln!("aic: {message}");
+        notify!("aic: {message}");
         FAILED
     })
 }

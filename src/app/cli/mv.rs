@@ -87,7 +87,7 @@ fn warn_of_renamed_nodes((target, before): &Site, arguments: &Arguments) -> Resu
     let names = rustc_hash::FxHashSet::from_iter(after.design.hosts.iter().map(|host| &host.name));
     let renamed = before.design.hosts.iter().filter(|host| !names.contains(&host.name)).count();
     if renamed > 0 {
-        eprintln!(
+        notify!(
             "warning: {} has no lock file, so this renames {}\n  help: if the cluster is deployed, \
             undo the rename, run `aic lock`, and rename again",
             target.entry,

@@ -191,7 +191,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     let text = comment::text(passes, &steps);
     match common.format {
         Format::Human | Format::Github => drop(print_line(&text)?),
-        Format::Json | Format::Sarif => eprintln!("{text}"),
+        Format::Json | Format::Sarif => notify!("{text}"),
     }
     Ok(i32::from(!passes))
 }

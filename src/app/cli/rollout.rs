@@ -49,18 +49,18 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     }
     for (old, new) in pairs.iter().flatten() {
         if old.has_errors {
-            eprintln!("plan the rollout from the last revision that was applied to the cluster");
+            notify!("plan the rollout from the last revision that was applied to the cluster");
             return Ok(1);
         }
 
         // Both sides have the new defaults, so the steps would leave out the upgrade.
         if let Some(problem) = old.unchecked_upgrade() {
-            eprintln!("error: {problem}");
+            notify!("error: {problem}");
             return Ok(1);
         }
 
         let changes = Changes::between(old, new, &arguments.helm, &allowed)?;
-        changes.warnings.iter().for_each(|warning| eprintln!("{warning}"));
+        changes.warnings.iter().for_each(|warning| notify!("{warning}"));
 
         // The steps leave a chart's objects to Helm.
         let sides = [&old.side(), &new.side()];
@@ -71,7 +71,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         };
         comparison.losses = losses;
         if comparison.changes.is_empty() {
-            eprintln!(
+            notify!(
                 "note: {} and {} are the same build. To roll out a change that is already \
                 merged or built, tag the commit that the cluster runs, and run `{}`; see `aic \
                 explain operations`",
@@ -97,7 +97,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
     }
 
     for removed in arguments.sides.removed_sites()? {
-        eprintln!(
+        notify!(
             "warning: site `{}` is no longer part of the project; no step removes its cluster",
             removed.site
         );

@@ -15,7 +15,7 @@ pub fn report_invalid(
 ) -> Result<Vec<(Target, Compilation)>, String> {
     let mut for_sarif = Vec::new();
     for InvalidSide { name, design, is_old_revision } in sides.take_invalid() {
-        eprintln!("{name}: {}; a design with errors cannot be compared", verdict(&design.1));
+        notify!("{name}: {}; a design with errors cannot be compared", verdict(&design.1));
         if is_old_revision {
             report(&[design], &CompileArgs { format: Format::Human, ..common.clone() })?;
         } else if common.format == Format::Sarif {

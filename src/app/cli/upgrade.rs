@@ -11,19 +11,19 @@ use crate::support::base::escape::shell_word;
 /// Prints what is not accepted, and how to continue. Returns whether everything is accepted.
 pub fn passes(upgrade: &Compared) -> bool {
     let Compared { entry, from, changes, .. } = upgrade;
-    changes.warnings.iter().for_each(|warning| eprintln!("{warning}"));
+    changes.warnings.iter().for_each(|warning| notify!("{warning}"));
     if changes.passes() {
         return true;
     }
 
-    eprintln!(
+    notify!(
         "error: {entry}: the upgrade from aic {from} to {} has losses, so nothing was written",
         Minor::CURRENT
     );
     let needed = changes.accepted.needed_lines();
-    changes.design.objections(&needed).iter().for_each(|line| eprintln!("  {line}"));
-    changes.advice().iter().for_each(|line| eprintln!("{line}"));
-    eprintln!("To see all changes, run `aic diff {}`.", upgrade.sides);
+    changes.design.objections(&needed).iter().for_each(|line| notify!("  {line}"));
+    changes.advice().iter().for_each(|line| notify!("{line}"));
+    notify!("To see all changes, run `aic diff {}`.", upgrade.sides);
     false
 }
 
@@ -38,7 +38,7 @@ pub fn print_impact(upgrade: &Compared, common: &CompileArgs) -> Result<(), Stri
     if common.shows_status() {
         print_line(&report)?;
     } else if !common.quiet {
-        eprintln!("{report}");
+        notify!("{report}");
     }
     Ok(())
 }
@@ -48,6 +48,6 @@ pub fn print_rollout(upgrade: &Compared, out: &Path) {
     if upgrade.bundle != out {
         let [old, new] = [&upgrade.bundle, out].map(|path| path.to_string_lossy());
         let (old, new) = (shell_word(&old), shell_word(&new));
-        eprintln!("note: to plan the upgrade, run `aic rollout {old} {new}`");
+        notify!("note: to plan the upgrade, run `aic rollout {old} {new}`");
     }
 }

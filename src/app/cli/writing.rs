@@ -12,12 +12,12 @@ pub fn begin(targets: &[Target], outputs: &[&Path]) -> Result<Transaction, Strin
     let outputs = Vec::from_iter(defaults.chain(outputs.iter().copied()));
 
     let transaction = Transaction::begin(&first.disk.root, &outputs)?;
-    transaction.completion_notes().iter().for_each(|note| eprintln!("{note}"));
+    transaction.completion_notes().iter().for_each(|note| notify!("{note}"));
     Ok(transaction)
 }
 
 /// `place` is the directory for the record.
 pub fn commit(transaction: Transaction, place: &Path) -> Result<(), String> {
-    transaction.commit(place)?.iter().for_each(|note| eprintln!("{note}"));
+    transaction.commit(place)?.iter().for_each(|note| notify!("{note}"));
     Ok(())
 }

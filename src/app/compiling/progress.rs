@@ -27,13 +27,13 @@ fn show_elapsed(task: &str, done: &Receiver<()>) {
     let mut pause = DISPLAY_DELAY;
     while done.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
         let time = if seconds > 0 { format!(" {seconds}s") } else { String::new() };
-        eprint!("\r{task} …{time}");
+        _ = write!(std::io::stderr(), "\r{task} …{time}");
         let _ = std::io::stderr().flush();
         seconds += 1;
         pause = Duration::from_secs(1);
     }
     if seconds > 0 {
-        eprint!("\r\x1b[K");
+        _ = write!(std::io::stderr(), "\r\x1b[K");
     }
 }
 
@@ -64,7 +64,13 @@ impl Bar {
         self.done += items;
         if self.is_shown && self.done.is_multiple_of(100) {
             let bar = "#".repeat(30 * self.done / self.total);
-            eprint!("\r{} [{bar:<30}] {}/{}", self.task, self.done, self.total);
+            _ = write!(
+                std::io::stderr(),
+                "\r{} [{bar:<30}] {}/{}",
+                self.task,
+                self.done,
+                self.total
+            );
         }
     }
 }
@@ -72,7 +78,7 @@ impl Bar {
 impl Drop for Bar {
     fn drop(&mut self) {
         if self.is_shown {
-            eprint!("\r\x1b[K");
+            _ = write!(std::io::stderr(), "\r\x1b[K");
         }
     }
 }

@@ -63,7 +63,7 @@ impl Revision {
             self.repository.git(&["check-ignore", &absolute.to_string_lossy()]).is_ok();
         let tracked = if is_ignored { None } else { absolute.strip_prefix(&top).ok() };
         let Some(path) = tracked else {
-            eprintln!(
+            notify!(
                 "note: changes to {} are not compared, because it is not in Git",
                 file.display()
             );
@@ -81,7 +81,7 @@ impl Revision {
                 .former_name(&file.to_string_lossy())
                 .and_then(|former| self.disk.read_text(&former));
             former.unwrap_or_else(|| {
-                eprintln!(
+                notify!(
                     "note: {} is new, so the old revision uses default parameters",
                     file.display()
                 );

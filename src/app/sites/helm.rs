@@ -1,6 +1,7 @@
 //! Renders the releases of a bundle with the user's `helm`.
 #![allow(clippy::disallowed_methods, reason = "this module runs the user's tools")]
 
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -98,7 +99,7 @@ fn run(command: &mut Command) -> Result<String, String> {
         .output()
         .map_err(|error| format!("cannot run `helm`: {error}"))?;
     if !output.status.success() {
-        eprint!("{}", String::from_utf8_lossy(&output.stderr));
+        _ = write!(std::io::stderr(), "{}", String::from_utf8_lossy(&output.stderr));
         return Err("`helm` failed, and the log has its message".into());
     }
     crate::support::base::text::decode(&output.stdout).map(|(text, _)| text)

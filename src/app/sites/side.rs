@@ -260,7 +260,7 @@ pub(super) fn committed_bundle(
     let folder = revision.disk.root.join(out);
     let saved = SavedBundle::open(&folder).filter(|bundle| bundle.is_of(&target.entry))?;
     if !saved.paths.contains("plan.json") || saved.missing().next().is_some() {
-        eprintln!(
+        notify!(
             "note: only a part of {} is committed, so the design is compared instead",
             out.display()
         );
@@ -357,7 +357,7 @@ pub(super) fn pair(
     );
     let old = old?;
     if old.lacks_checksums {
-        eprintln!(
+        notify!(
             "warning: {} was not checked for edits, because its checksums are missing or \
             incomplete; an edited file can hide a loss",
             old.name

@@ -202,7 +202,7 @@ impl<'a> Site<'a> {
             text.lines().map(str::trim).filter(|line| !line.is_empty()).ne(write(&lock).lines())
         });
         if is_outdated {
-            eprintln!("{} is out of date; run `aic build` to update it", self.path);
+            notify!("{} is out of date; run `aic build` to update it", self.path);
         }
         Ok(!is_outdated)
     }

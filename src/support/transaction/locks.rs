@@ -13,6 +13,9 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// Ten minutes, which is longer than the build of the largest cluster.
 const ATTEMPTS: u32 = 30_000;
 
+/// Half a second, in which most commands end.
+const SILENT_ATTEMPTS: u32 = 25;
+
 /// The locked directories, by their real paths. Dropping it releases them.
 #[derive(Default)]
 pub(super) struct Locks(BTreeMap<PathBuf, File>);
@@ -30,7 +33,13 @@ impl Locks {
         }
 
         let file = open(&real).map_err(|error| path_error(directory, &error))?;
-        for _ in 0..ATTEMPTS {
+        for attempt in 0..ATTEMPTS {
+            if attempt == SILENT_ATTEMPTS {
+                notify!(
+                    "note: waiting for another `aic` command that writes to {}",
+                    real.display()
+                );
+            }
             match file.try_lock() {
                 Err(TryLockError::WouldBlock) => std::thread::sleep(PAUSE),
                 // Some network file systems do not support locks.

@@ -174,7 +174,7 @@ impl Guard<'_> {
             match self.differences(has_same_tables) {
                 Ok(found) => self.warn(&found),
                 Err(error) => {
-                    eprintln!("warning: the previous assignments were not checked: {error}")
+                    notify!("warning: the previous assignments were not checked: {error}")
                 }
             }
         }
@@ -219,7 +219,7 @@ impl Guard<'_> {
                 assignments(found).join("; ")
             ));
         }
-        lines.iter().for_each(|line| eprintln!("warning: {line}"));
+        lines.iter().for_each(|line| notify!("warning: {line}"));
 
         if lines.is_empty() {
             return;
@@ -229,7 +229,7 @@ impl Guard<'_> {
         } else {
             "undo your edit, run `aic build` and `aic lock`, and make the edit again"
         };
-        eprintln!("  help: if the cluster is installed, {remedy}");
+        notify!("  help: if the cluster is installed, {remedy}");
     }
 }
 

@@ -291,10 +291,11 @@ fn note_kept_claims(c: &Compilation) {
     for volume in &c.design.volumes {
         // Namespaces that the design does not state come from the previous bundle.
         if !volume.namespaces.is_empty() && volume.at.set("namespaces").is_none() {
-            eprintln!(
+            notify!(
                 "note: no workload mounts volume `{}`, so its PVC is kept from the previous \
                 bundle; add `namespaces = {:?}` to the volume to record this in the design",
-                volume.name, volume.namespaces
+                volume.name,
+                volume.namespaces
             );
         }
     }
@@ -339,7 +340,7 @@ fn artifacts_of(
 fn print_failures(compilations: &[(Target, Compilation)], common: &CompileArgs) {
     if common.shows_status() {
         for (target, compilation) in compilations {
-            eprintln!("{}: {}; no files were written", target.entry, verdict(compilation));
+            notify!("{}: {}; no files were written", target.entry, verdict(compilation));
         }
     }
 }
@@ -395,7 +396,7 @@ fn stage_or_check(
         && is_default
         && super::new::ignores_bundle(&target.disk.root)
     {
-        eprintln!("warning: GitOps needs the bundle in Git; remove `/build/` from .gitignore");
+        notify!("warning: GitOps needs the bundle in Git; remove `/build/` from .gitignore");
     }
     if arguments.common.shows_status() {
         pending.lines.push(summary(compilation, dir, written, files.len()));
@@ -406,7 +407,7 @@ fn stage_or_check(
 
 fn print_size(artifacts: &Artifacts) {
     let (documents, files) = (artifacts.documents(), artifacts.files.len());
-    eprintln!("emitted {documents} documents in {files} files");
+    notify!("emitted {documents} documents in {files} files");
 }
 
 fn output_dir(arguments: &Arguments, target: &Target, multi_site: bool) -> PathBuf {

@@ -9,21 +9,21 @@ use crate::generate::lower::artifacts::references;
 pub(super) fn print_missing(artifacts: &Artifacts, part: &Part) {
     let files = artifacts.needed_files(|path| part.has(path));
     if !files.is_empty() {
-        eprintln!("note: the selected files read these files; add them to `--only`");
+        notify!("note: the selected files read these files; add them to `--only`");
     }
     for (path, reader) in &files {
-        eprintln!("  {path}: for {reader}");
+        notify!("  {path}: for {reader}");
     }
 
     let objects = missing_objects(artifacts, |path| part.has(path) || files.contains_key(path));
     if !objects.is_empty() {
-        eprintln!(
+        notify!(
             "note: the selected files need these objects; add their files to `--only`, unless the \
             cluster already has them"
         );
     }
     for (path, names) in objects {
-        eprintln!("  {path}: {}", names.join(", "));
+        notify!("  {path}: {}", names.join(", "));
     }
 }
 

@@ -82,7 +82,7 @@ pub fn run(arguments: &Arguments) -> Result<i32, String> {
         for line in list(c, manifest, &roots) {
             match arguments.common.shows_status() {
                 true => _ = print_line(&line)?,
-                false => eprintln!("{line}"),
+                false => notify!("{line}"),
             }
         }
     }

@@ -142,7 +142,7 @@ fn print_report(report: &[String], common: &CompileArgs) -> Result<(), String> {
     if common.shows_status() {
         print_line(&report.join("\n"))?;
     } else if !common.quiet {
-        eprintln!("{}", report.join("\n"));
+        notify!("{}", report.join("\n"));
     }
     Ok(())
 }

@@ -39,7 +39,7 @@ impl Source {
                 remote_archive(place, pin).map(Self::Archive)
             }
             Some("https" | "http" | "file" | "ssh" | "git") if !is_archive => {
-                eprintln!(
+                notify!(
                     "note: a private repository needs the secret AIC_TOKEN, or AIC_SSH_KEY for SSH"
                 );
                 Ok(Self::Git(format!("{place}#{}", commit_of(place, pin)?)))
@@ -120,7 +120,7 @@ fn commit_of(url: &str, reference: &str) -> Result<String, String> {
         if reference.len() >= 7 && is_hex(reference, reference.len()) {
             return Err(format!("write all 40 digits of the commit `{reference}`"));
         }
-        eprintln!("warning: cannot read {url} from here, so it is neither checked nor pinned");
+        notify!("warning: cannot read {url} from here, so it is neither checked nor pinned");
         return Ok(reference.into());
     };
 

@@ -143,7 +143,7 @@ fn collect_files(folder: &Path, snapshots: &Path, files: &mut Vec<PathBuf>) -> R
         if !path.is_dir() {
             files.push(path);
         } else if path.is_symlink() || path.join("aic.toml").exists() {
-            eprintln!("not run: {} is a link or another project", path.display());
+            notify!("not run: {} is a link or another project", path.display());
         } else if path != snapshots && !is_hidden && !path.join(".aic-files").exists() {
             collect_files(&path, snapshots, files)?;
         }
@@ -183,13 +183,13 @@ fn listed_cases(file: &Path, name: &str) -> Result<Vec<Case>, String> {
     let has_cases = written.get("case").is_some()
         || written.as_table().into_iter().flatten().any(|(_, value)| has_tables(value.get_ref()));
     if !has_cases && name.contains('/') {
-        eprintln!("not run: {} has no `[[case]]`", file.display());
+        notify!("not run: {} has no `[[case]]`", file.display());
         return Ok(Vec::new());
     }
 
     let table: Table = toml::from_str(&text).map_err(in_file)?;
     if table.case.is_empty() {
-        eprintln!("not run: {} has no `[[case]]`", file.display());
+        notify!("not run: {} has no `[[case]]`", file.display());
     }
 
     let mut cases = Vec::new();

@@ -117,7 +117,7 @@ fn remove_unused_snapshots(folder: &Path, cases: &[Case], accept: bool) -> Resul
             std::fs::remove_dir_all(&snapshot).map_err(super::path_error(&snapshot))?;
         } else {
             let snapshot = snapshot.display();
-            eprintln!("note: no test uses {snapshot}; run `aic test --accept` to delete it");
+            notify!("note: no test uses {snapshot}; run `aic test --accept` to delete it");
         }
     }
     Ok(())

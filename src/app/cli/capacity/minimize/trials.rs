@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
+use std::io::Write as _;
 use std::rc::Rc;
 
 use crate::app::cli::CompileArgs;
@@ -253,7 +254,7 @@ impl<'a> Trials<'a> {
 /// Replaces the current line of a terminal.
 pub fn show_progress(text: &str) {
     if std::io::stderr().is_terminal() {
-        eprint!("\r\x1b[K{text:.78}");
+        _ = write!(std::io::stderr(), "\r\x1b[K{text:.78}");
     }
 }
 

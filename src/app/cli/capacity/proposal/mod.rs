@@ -69,16 +69,16 @@ pub(super) fn run(file: &Path, arguments: &Arguments) -> Result<i32, String> {
         check::report(&failed, &arguments.common)?;
     }
     for (target, c) in &failed {
-        eprintln!("{}: {}", target.site, count_of(c.count(Severity::Error), "error"));
+        notify!("{}: {}", target.site, count_of(c.count(Severity::Error), "error"));
     }
 
     match is_written {
-        true => eprintln!(
+        true => notify!(
             "wrote {} to {}",
             count_of(failed.len() + passed.len(), "option"),
             file.display()
         ),
-        false => eprintln!("{} was not written, because a design has errors", file.display()),
+        false => notify!("{} was not written, because a design has errors", file.display()),
     }
     Ok(i32::from(!fits || !failed.is_empty()))
 }
@@ -90,7 +90,7 @@ fn page(sites: &[(Target, Compilation)], prices: Option<&PriceList>) -> Result<S
     }
 
     let remarks = prices.map(|prices| prices.remarks(&offers)).unwrap_or_default();
-    remarks.iter().for_each(|remark| eprintln!("warning: {remark}"));
+    remarks.iter().for_each(|remark| notify!("warning: {remark}"));
 
     let used = offers.iter().flat_map(|offer| &offer.parts).filter_map(|part| part.price);
     let decimals = used.map(money::decimals).max().unwrap_or(0);
