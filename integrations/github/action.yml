@@ -76,6 +76,7 @@ runs:
       env:
         GITHUB_TOKEN: ${{ inputs.token }}
         PULL_REQUEST: ${{ github.event.pull_request.number }}
+        COMMIT: ${{ github.event.pull_request.head.sha }}
       run: |
         "$GITHUB_ACTION_PATH/../comment" aic-diff.md ||
           echo "::warning::aic cannot comment on this pull request. The job summary has the review. Comments need the permission pull-requests: write."

@@ -21,6 +21,8 @@ spec:
 aic:
   image: $[[ inputs.image ]]
   stage: test
+  # An older job must not overwrite the comment of a newer one.
+  interruptible: true
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   variables:

@@ -382,7 +382,11 @@ fn review_comment_is_posted_then_updated() {
             "PATCH /repos/o/r/issues/comments/7",
         ),
         (
-            vec![("CI_PROJECT_ID", "5"), ("CI_MERGE_REQUEST_IID", "3"), ("GITLAB_TOKEN", "t")],
+            vec![
+                ("CI_MERGE_REQUEST_PROJECT_ID", "5"),
+                ("CI_MERGE_REQUEST_IID", "3"),
+                ("GITLAB_TOKEN", "t"),
+            ],
             "/projects/5/merge_requests/3/notes",
             "PUT /projects/5/merge_requests/3/notes/7",
         ),
@@ -399,6 +403,8 @@ fn review_comment_is_posted_then_updated() {
                 .envs(variables.iter().copied())
                 .env("GITHUB_API_URL", &address)
                 .env("CI_API_V4_URL", &address)
+                .envs([("CI_PROJECT_ID", "9"), ("CI_COMMIT_SHA", "abc123"), ("COMMIT", "abc123")])
+                .env_remove("CI_MERGE_REQUEST_SOURCE_BRANCH_SHA")
                 .env("no_proxy", "127.0.0.1");
             let out = command.output().unwrap();
             assert!(out.status.success(), "{}", String::from_utf8_lossy(&out.stderr));
@@ -407,7 +413,7 @@ fn review_comment_is_posted_then_updated() {
         let requests: Vec<&str> = seen.iter().map(|(request, _)| request.as_str()).collect();
         let get = format!("GET {list}?per_page=100&page=1");
         assert_eq!(requests, [&get, &format!("POST {list}"), &get, change]);
-        assert_eq!(seen[1].1["body"], text);
+        assert_eq!(seen[1].1["body"], format!("{text}\nReviewed commit: abc123\n"));
     }
 }
 

@@ -3,6 +3,10 @@ on: @EVENTS@
 permissions:
   contents: read
   pull-requests: write
+# An older run must not overwrite the comment of a newer one.
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
 jobs:
   review:
     if: ${{ github.event.pull_request || github.ref_name == github.event.repository.default_branch }}
@@ -54,6 +58,7 @@ jobs:
         env:
           GITHUB_TOKEN: ${{ github.token }}
           PULL_REQUEST: ${{ github.event.pull_request.number }}
+          COMMIT: ${{ github.event.pull_request.head.sha }}
         run: |
           test -f "$RUNNER_TEMP/aic-review.md" || exit 0
           cat "$RUNNER_TEMP/aic-review.md" >> "$GITHUB_STEP_SUMMARY"
