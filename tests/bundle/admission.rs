@@ -127,3 +127,12 @@ fn a_new_student_needs_no_manual_review() {
         assert_eq!(change.impact, aic::internal::compare::Impact::None, "{:?}", change.object);
     }
 }
+
+#[test]
+fn the_policy_allows_the_sysctls_of_its_kubernetes() {
+    for (version, is_allowed) in [("1.36", false), ("1.37", true)] {
+        let design = with_edits(&example("layer"), &[("1.36", version)]);
+        let policy = build_file(&checked(&design), "kubernetes/namespaces/admission.policy.yaml");
+        assert_eq!(policy.contains("net.ipv4.tcp_notsent_lowat"), is_allowed, "{version}");
+    }
+}

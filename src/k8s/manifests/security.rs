@@ -118,6 +118,19 @@ impl Field {
         value.is_empty() || is_among(self.values, value)
     }
 
+    /// The values that a minor version of Kubernetes allows.
+    pub fn values_at(&self, minor: u32) -> Vec<&'static str> {
+        let mut values = Vec::from_iter(self.values.split_whitespace());
+        if self.path == SYSCTLS {
+            for (value, first) in LATER_VALUES {
+                if value.starts_with("net.") && first <= minor && !values.contains(&value) {
+                    values.push(value);
+                }
+            }
+        }
+        values
+    }
+
     pub fn offenders<'a, T: Tree>(&self, spec: &'a T) -> Vec<&'a T> {
         let mut all = self.values_in(spec);
         all.retain(|value| !self.allows(&value.scalar()));

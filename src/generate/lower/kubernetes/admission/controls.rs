@@ -40,8 +40,8 @@ fn fields(level: PodSecurity) -> Vec<Field> {
     all
 }
 
-fn field_validation(field: &Field) -> Validation {
-    let standard = Vec::from_iter([""].into_iter().chain(field.values.split_whitespace()));
+fn field_validation(field: &Field, minor: u32) -> Validation {
+    let standard = Vec::from_iter([""].into_iter().chain(field.values_at(minor)));
     let choices = format!("{} + {}", json!(standard), allowed(&field.path));
     let test = match field.path.split_once(".*") {
         None => format!("string(part.?{}.orValue('')) in {choices}", field.path),
@@ -111,8 +111,9 @@ fn demand_validation(demand: Demand) -> Validation {
     validation(lines.join("\n  "), demand_message(demand))
 }
 
-pub fn validations(level: PodSecurity) -> Vec<Validation> {
-    let mut all = Vec::from_iter(fields(level).iter().map(field_validation));
+/// `minor` is the version of Kubernetes, whose Pod Security levels the policy replaces.
+pub fn validations(level: PodSecurity, minor: u32) -> Vec<Validation> {
+    let mut all = Vec::from_iter(fields(level).iter().map(|field| field_validation(field, minor)));
     if level != PodSecurity::Privileged {
         all.extend([volumes(level), claim_sizes(), apparmor()]);
     }

@@ -77,7 +77,7 @@ pub(super) fn lower(input: &Input, artifacts: &mut Artifacts) {
 
     // Without users, the policy only replaces the Pod Security level.
     let mut variables = variables(&allowances);
-    let mut of_pods = controls::validations(design.cluster.pod_security);
+    let mut of_pods = controls::validations(design.cluster.pod_security, design.cluster.minor());
     if allowances.values().any(|lists| lists.has(controls::READ_ONLY_CLAIMS)) {
         of_pods.push(controls::read_only_claims());
     }
