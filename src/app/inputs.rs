@@ -42,7 +42,14 @@ impl Purpose {
 
 /// Reads the files that [`find`] has found.
 pub fn read(found: &[(PathBuf, Selected)], purpose: Purpose) -> Result<Vec<CheckedFile>, String> {
-    let read = |(path, selected): &(PathBuf, Selected)| file(path, *selected, purpose);
+    let read = |(path, selected): &(PathBuf, Selected)| {
+        let can_be_excluded =
+            purpose == Purpose::Manifests && matches!(selected, Selected::InDirectory);
+        file(path, *selected, purpose).map_err(|error| match can_be_excluded {
+            true => format!("{error}. If it is no manifest, add it to `lint.exclude` in aic.toml"),
+            false => error,
+        })
+    };
     parallel::each(found, 64, read).into_iter().collect()
 }
 

@@ -278,6 +278,10 @@ impl<'a> Parser<'a> {
         let quote = if self.starts(TRIPLE_QUOTE) { TRIPLE_QUOTE } else { "\"" };
         self.at += quote.len();
         if quote == TRIPLE_QUOTE {
+            // An editor does not show these.
+            while matches!(self.byte(0), b' ' | b'\t') {
+                self.at += 1;
+            }
             (self.byte(0) == b'\n').then(|| self.at += 1)?;
         }
         Some(quote)

@@ -298,12 +298,6 @@ impl<'a> ErrorSite<'a> {
     fn incomplete_help(&self) -> Option<&'static str> {
         if self.piece().trim_end().ends_with('=') {
             Some("add a value after `=`")
-        } else if self
-            .piece()
-            .lines()
-            .any(|it| it.ends_with([' ', '\t']) && it.trim_end().ends_with("= \"\"\""))
-        {
-            Some("remove the space after the opening `\"\"\"`")
         } else if self.has_open_string() {
             Some("add the closing `\"`")
         } else if unbalanced(self.piece()) {

@@ -29,6 +29,7 @@ impl Written {
 
         let mut number = text[start..=end].to_owned();
         number.retain(|letter| !letter.is_whitespace() && !"'’".contains(letter));
+        number = without_exponent(&number).unwrap_or(number);
         let is_number = number.bytes().all(|byte| byte.is_ascii_digit() || b".,".contains(&byte));
         if !is_number || text[..start].contains(['-', '−', '(']) {
             return Err(None);
@@ -124,6 +125,25 @@ impl Written {
     }
 }
 
+/// Writes out a number such as `3.125005E+05`, which a spreadsheet saves for a narrow column.
+fn without_exponent(number: &str) -> Option<String> {
+    let (mantissa, exponent) = number.split_once(['E', 'e'])?;
+    let places: usize = exponent.strip_prefix('+')?.parse().ok().filter(|it| *it <= MOST_DIGITS)?;
+    let mark = if mantissa.contains(',') { ',' } else { '.' };
+    let (whole, decimals) = mantissa.split_once(mark).unwrap_or((mantissa, ""));
+    if whole.len() != 1 {
+        return None;
+    }
+
+    let padded = format!("{decimals:0<places$}");
+    let (moved, rest) = padded.split_at_checked(places)?;
+    // With four decimals, the mark cannot be taken for a separator of thousands.
+    Some(match rest {
+        "" => format!("{whole}{moved}"),
+        _ => format!("{whole}{moved}{mark}{rest:0<4}"),
+    })
+}
+
 /// The decimals that show an amount exactly, but never only one.
 pub(super) fn decimals(amount: Rational) -> usize {
     let is_exact = |digits: &usize| (amount * 10_i128.pow(*digits as u32)).is_integer();
@@ -138,4 +158,19 @@ pub(super) fn text(amount: Rational, decimals: usize) -> String {
 
     let fraction = (amount.fract() * 10_i128.pow(decimals as u32)).to_integer();
     format!("{whole}.{fraction:0decimals$}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_exponent_is_written_out() {
+        for (text, expected) in
+            [("3.125005E+05", "312500.5000"), ("3,1E+03", "3100"), ("2e+2", "200")]
+        {
+            assert_eq!(Written::parse(text).ok().unwrap().number, expected);
+        }
+        assert!(Written::parse("1E+99").is_err() && Written::parse("12E5").is_err());
+    }
 }
