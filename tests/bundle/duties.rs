@@ -121,3 +121,12 @@ fn dra_waits_for_the_driver_in_a_layer_too() {
         assert!(values.contains("nvidia.com/gpu.deploy.client"));
     }
 }
+
+#[test]
+fn talos_needs_extensions_instead_of_packages() {
+    let body =
+        "pool gpus { hosts = node }\nstorage disks : longhorn { hosts = node, capacity = 1TB }";
+    let design = case("talos", body, [""; 2], [""; 2]).of_site;
+    let page = build_file(&checked_despite(&design, &["storage"]), "README.md");
+    assert!(page.contains("`siderolabs/iscsi-tools`") && !page.contains("Debian"), "{page}");
+}

@@ -295,6 +295,16 @@ fn of_hosts(c: &Compilation, id: PoolId) -> Vec<String> {
         needs.push(format!("run the device plugin for `{name}`"));
     }
 
+    if c.design.cluster.distribution.has(Capability::ImmutableHosts) {
+        let drivers = c.design.storages.iter().map(|storage| storage.driver());
+        let extensions = set_of(drivers.flat_map(|driver| driver.talos_extensions));
+        let names = Vec::from_iter(extensions.into_iter().map(|name| code(name)));
+        if !names.is_empty() {
+            needs.push(format!("add the system extensions {}", list_of(&names, "and")));
+        }
+        return needs;
+    }
+
     let packages = set_of(
         c.design
             .storages
