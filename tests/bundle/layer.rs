@@ -286,3 +286,14 @@ fn a_volume_is_deleted_by_hand_after_its_data_is_copied() {
     let line = before.lines().last().unwrap();
     assert!(before.contains("copy the data") && line.starts_with('#'), "{steps}");
 }
+
+#[test]
+fn a_layer_on_openshift_waits_for_its_own_operators_and_deletes_its_old_settings() {
+    let platform = ("\"1.36\"", "\"1.35\", distribution = openshift");
+    let plain = with_edits(&case("server"), &[platform]);
+    let pinned = with_edits(&plain, &[("= box", "= box, cpu { manager = static }")]);
+    assert!(built(&plain)["apply.sh"].contains("coreos.com --selector aic.local/design="));
+
+    let steps = commands(&compared(&pinned, &plain));
+    assert!(steps.contains("delete these objects") && !steps.contains("README.md"), "{steps}");
+}

@@ -11,12 +11,13 @@ use crate::compare::reading::List;
 use crate::compare::reading::plan::Host;
 use crate::compare::{Change, ChangeKind, Impact};
 use crate::generate::lower::install::units::prefixed;
-use crate::language::design::Capability;
-use crate::language::design::Line;
+use crate::language::design::{Capability, Existing, Line};
 use crate::support::base::bundle_path::PLAN;
 use crate::support::base::compact::{map_of, set_of};
 use crate::support::base::escape::shell_word;
 use crate::support::versions::{Pin, kubernetes_patch, minor};
+
+const OPENSHIFT_OBJECTS: &str = "cluster/manifests/";
 
 const NO_PROCEDURE: &str = "Changes without a known procedure";
 pub(super) const NOT_EXECUTED: &str =
@@ -111,6 +112,19 @@ impl Rollout<'_> {
         }
         task.effects.extend(eks.effects.clone());
         changes.retain(|change| !(eks.is_complete && change.file == super::eks::FILE));
+
+        // Only a cluster that the bundle installs has the page of its platform.
+        let is_of_site = self.after.is_layer || self.after.has_existing(Existing::Kubernetes);
+        if is_of_site && changes.iter().all(|change| change.file.starts_with(OPENSHIFT_OBJECTS)) {
+            let (removed, kept): (Vec<_>, Vec<_>) =
+                changes.into_iter().partition(|change| matches!(change.what, ChangeKind::Removed));
+            let text = "apply these objects from cluster/manifests with `oc apply -f`:";
+            task.ask_for(text, reasons(&kept));
+            let text = "delete these objects. Delete a MachineConfigPool last, after its nodes \
+                have lost the label of its role:";
+            task.ask_for(text, reasons(&removed));
+            return task;
+        }
 
         let text = match self.after.cluster.has(Capability::Cloud) {
             true if changes.iter().any(|change| change.file == "cluster/main.tf.json") => {

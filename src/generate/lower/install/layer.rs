@@ -132,7 +132,7 @@ impl Commands<'_> {
         for (index, directory) in self.order.catalog_directories().iter().enumerate() {
             self.apply(&directory.path);
             if index == 0 {
-                self.run_in_full(order::SUBSCRIBED);
+                self.run_in_full(&order::await_subscriptions(&self.c.design));
             }
         }
     }

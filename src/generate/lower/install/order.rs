@@ -168,8 +168,17 @@ fn apply_once(steps: &mut Vec<Step>, folders: Vec<Folder>) {
 }
 
 /// The operands of a catalog's operators need the CRDs of the subscriptions.
-pub(super) const SUBSCRIBED: &str = "kubectl wait --for=jsonpath='{.status.state}'=AtLatestKnown \
-    subscriptions.operators.coreos.com --all --all-namespaces --timeout=20m";
+pub(super) fn await_subscriptions(design: &crate::language::design::Design) -> String {
+    use crate::generate::lower::artifacts::owner;
+
+    // A Subscription of the site can wait for a manual approval for weeks.
+    format!(
+        "kubectl wait --for=jsonpath='{{.status.state}}'=AtLatestKnown \
+        subscriptions.operators.coreos.com --selector {}={} --all-namespaces --timeout=20m",
+        owner::MARK,
+        owner::name(design)
+    )
+}
 
 /// Waits for the NVIDIA Container Toolkit. It retries, because the restart interrupts kubectl.
 pub(super) const RESTART: &str = "(for _ in 1 2 3 4; do \

@@ -276,19 +276,19 @@ pub(super) fn render(c: &Compilation, order: &Order, steps: Vec<order::Step>) ->
         order::Step::LabelNodes => {
             Step::new("Label and taint the nodes", vec![shell("../kubernetes/nodes/apply.sh")])
         }
-        order::Step::Catalog => catalog(order),
+        order::Step::Catalog => catalog(c, order),
         order::Step::Install(release) => install(c, release),
     };
     steps.into_iter().map(commands).collect()
 }
 
-fn catalog(order: &Order) -> Step {
+fn catalog(c: &Compilation, order: &Order) -> Step {
     let mut commands = Vec::new();
     for directory in order.catalog_directories() {
         commands.push(Command::apply(directory.path));
     }
 
-    commands.insert(commands.len().min(1), shell(order::SUBSCRIBED));
+    commands.insert(commands.len().min(1), shell(order::await_subscriptions(&c.design)));
     Step::new("Install the catalog operators", commands)
 }
 
