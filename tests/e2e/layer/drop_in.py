@@ -1,5 +1,6 @@
-"""Starts a real kubelet with the template's kubelet.conf, beside the configuration of another installer."""
+"""Restarts a real kubelet with the template's kubelet.conf, beside the configuration of another installer."""
 
+import re
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -79,6 +80,25 @@ def check_job(kubelet: node.Kubelet, pins_memory: bool) -> None:
         expect(sizes, {"memory": 1200, "hugepages-1Gi": 64}, "the job's pinned GiB")
 
 
+def state_script() -> Path:
+    """The script in the first page's table "Host settings" that handles the kubelet's state files."""
+    table = Path("build/README.md").read_text().partition("\n## Host settings\n")[2].partition("\n## ")[0]
+    rows = "\n".join(row for row in table.splitlines() if "at every boot" in row)
+    scripts = [Path("build", name) for name in re.findall(r"`(hosts/gpus/\S+\.sh)`", rows)]
+    found = [script for script in scripts if "_manager_state" in script.read_text()]
+    assert len(found) == 1, f"the first page lists {len(found)} boot scripts for the kubelet's state"
+    return found[0]
+
+
+def check_stale_state(root: Path) -> None:
+    """Shows that the test needs the boot script."""
+    try:
+        with worker.running(root):
+            expect("it starts", "it exits", "a kubelet with the state of another policy")
+    except node.NotChecked as error:
+        expect("exited" in str(error), True, f"a kubelet with the state of another policy exits ({error})")
+
+
 def test(installer: Callable[[], Object], settings: str) -> None:
     create_template()
     edit(CPU_SETTINGS, f"{CPU_SETTINGS}\n  {settings}")
@@ -86,17 +106,21 @@ def test(installer: Callable[[], Object], settings: str) -> None:
     installed = installer()
     control_plane.start()
 
-    with worker.running(installed, None, dgx_h100()):
-        before = worker.effective_configuration()
+    with worker.host(installed, dgx_h100()) as root:
+        with worker.running(root):
+            before = worker.effective_configuration()
 
-    with worker.running(installed, DROP_IN, dgx_h100()) as kubelet:
-        changeable = CPU_FIELDS | MEMORY_FIELDS if settings else CPU_FIELDS
-        check_configuration(before, worker.effective_configuration(), changeable)
+        worker.add_settings(root, DROP_IN)
+        check_stale_state(root)
 
-        allocatable = worker.advertised()
-        expect(allocatable.get("hugepages-1Gi"), "64Gi", "the allocatable HugePages")
-        expect(allocatable.get("cpu"), "220", "the allocatable CPUs")
-        check_job(kubelet, pins_memory=bool(settings))
+        with worker.running(root, state_script()) as kubelet:
+            changeable = CPU_FIELDS | MEMORY_FIELDS if settings else CPU_FIELDS
+            check_configuration(before, worker.effective_configuration(), changeable)
+
+            allocatable = worker.advertised()
+            expect(allocatable.get("hugepages-1Gi"), "64Gi", "the allocatable HugePages")
+            expect(allocatable.get("cpu"), "220", "the allocatable CPUs")
+            check_job(kubelet, pins_memory=bool(settings))
     conclude()
 
 

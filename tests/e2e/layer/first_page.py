@@ -14,7 +14,7 @@ from kit.namespaces import wait
 from kit.runner import aic
 
 LOG = Path("/var/tmp/commands.log")
-TIMEOUT_SECONDS = 180
+TIMEOUT_SECONDS = 600
 POOL_LABEL = "aic.local.node-restriction.kubernetes.io/pool"
 TAINT = {"key": "nvidia.com/gpu", "value": "gpus", "effect": "NoSchedule"}
 
@@ -24,14 +24,21 @@ def warnings() -> str:
     return kubectl("get pods --all-namespaces") + events
 
 
-def run_commands() -> None:
-    """The page says to run them in the bundle's directory, and to stop at the first that fails."""
-    command = ["timeout", str(TIMEOUT_SECONDS), "sh", "-exc", page_commands()]
+def run(commands: str, expected_code: int = 0) -> str:
+    """Runs commands in the bundle's directory, stops at the first that fails, and returns their output."""
+    command = ["timeout", str(TIMEOUT_SECONDS), "sh", "-ec", commands]
     with LOG.open("w") as log:
-        output = None if os.environ.get("VERBOSE") else log
-        code = subprocess.run(command, cwd="build", stdout=output, stderr=subprocess.STDOUT, check=False).returncode
+        code = subprocess.run(command, cwd="build", stdout=log, stderr=subprocess.STDOUT, check=False).returncode
 
-    assert code == 0, f"the commands have ended with {code}:\n{LOG.read_text()[-3000:]}\n{warnings()}"
+    output = LOG.read_text()
+    if os.environ.get("VERBOSE"):
+        print(f"$ {commands}\n{output}", flush=True)
+    assert code == expected_code, f"`{commands}` has ended with {code}:\n{output[-3000:]}\n{warnings()}"
+    return output
+
+
+def run_commands() -> None:
+    run(page_commands())
 
 
 def check_objects() -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import gpu_policy
 from gpu_policy import Installation
-from project import SUPPLIED, Object, conclude, create_template, expect, helm_arguments
+from project import SUPPLIED, Object, chart_options, conclude, create_template, expect
 
 from kit import api, control_plane
 from kit.bundle import DESIGN, edit, load, objects
@@ -43,8 +43,8 @@ def policies(manifests: list[Object]) -> list[Object]:
 
 
 def install(name: str, chart: Path) -> bool:
-    """Uses the apply method of the first page. Without server-side apply, a field that the CRD lacks is a warning."""
-    method = [word for word in helm_arguments("gpu-operator") if word.startswith("--server-side")]
+    """Uses the apply method of apply.sh. Without server-side apply, a field that the CRD lacks is a warning."""
+    method = ["--server-side=false"] if "--client-side" in chart_options("gpu-operator") else []
 
     command = ["helm", "install", *RELEASE, str(chart), VALUES, "--no-hooks", *method]
     result = subprocess.run(command, text=True, capture_output=True, check=False)

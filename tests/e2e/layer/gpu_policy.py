@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from project import Object, expect, helm_arguments, page_commands
+from project import Object, chart_options, expect
 
 from kit.bundle import load, objects, planned_nodes
 from kit.kubernetes import pod_specs, tolerates
@@ -107,11 +107,11 @@ def check_tolerations(it: Installation) -> None:
 
 def check_config_maps(it: Installation) -> None:
     """`helm install --wait` can wait for the ClusterPolicy, so its ConfigMaps must not come later."""
-    commands = page_commands()
-    if "--wait" in helm_arguments("gpu-operator"):
-        commands = commands.partition("helm install gpu-operator")[0]
+    commands = Path("build/apply.sh").read_text()
+    if "--wait" in chart_options("gpu-operator"):
+        commands = commands.partition("\nchart gpu-operator ")[0]
 
-    earlier = re.findall(r" -[kf] (\S+)", commands)
+    earlier = re.findall(r"^apply (\S+)", commands, re.MULTILINE)
     present = config_maps([*it.rendered, *(item for path in earlier for item in manifests_at(Path("build", path)))])
 
     fields, wanted = dict(leaves(it.spec)), config_maps(it.reference)

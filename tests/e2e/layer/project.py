@@ -1,11 +1,12 @@
 """Creates the project in the current directory, and finds the supplied programs."""
 
 import os
+import shlex
 from pathlib import Path
 from typing import Any
 
 from kit import namespaces
-from kit.runner import aic
+from kit.runner import aic, replace_program, sh
 
 Object = dict[str, Any]
 SUPPLIED = Path(os.environ["AIC_LAYER"])
@@ -23,16 +24,24 @@ def page_commands(bundle: str = "build") -> str:
     return blocks[0].partition("\n```")[0]
 
 
-def helm_arguments(release: str) -> list[str]:
-    """The words of the first page's command that installs the release."""
-    lines = page_commands().replace("\\\n", "").splitlines()
-    (command,) = (line for line in lines if line.startswith(f"helm install {release} "))
-    return command.split()
+def chart_options(release: str) -> list[str]:
+    """The options in the line of apply.sh that installs the release."""
+    lines = Path("build/apply.sh").read_text().replace("\\\n", "").splitlines()
+    (line,) = (line for line in lines if line.startswith(f"chart {release} "))
+    return shlex.split(line)[3].split()
+
+
+def use_helm(major: int) -> None:
+    """Helm 4 is the default. Call this before the cluster starts."""
+    if major == 3:
+        replace_program("helm", Path(os.environ["AIC_HELM3"]))
+    assert sh("helm", "version", "--short").startswith(f"v{major}."), f"the lab lacks Helm {major}"
 
 
 def kernel_hugepages(pool: str) -> int:
     """The number of 1 GiB pages that a kernel reserves with the bundle's arguments."""
-    line = Path("build/hosts", pool, "kernel-cmdline").read_text().splitlines()[-1]
+    file = Path("build/hosts", pool, "kernel-cmdline")
+    line = file.read_text().splitlines()[-1] if file.exists() else ""
     arguments = dict(argument.partition("=")[::2] for argument in line.split())
     return int(arguments["hugepages"]) if arguments.get("hugepagesz") == "1G" else 0
 

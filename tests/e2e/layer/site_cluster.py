@@ -1,9 +1,8 @@
 """A cluster that meets the first page's requirements, with substitutes for its kubelets and NVIDIA's operators.
 
-A substitute acts only on objects in the cluster, so it cannot make up for a command that the page lacks.
+A substitute acts only on objects in the cluster, so it cannot make up for a command that the bundle lacks.
 """
 
-import base64
 import contextlib
 import json
 import time
@@ -12,23 +11,23 @@ from pathlib import Path
 
 import lab
 import simulation
+import webhooks
 import yaml
 from project import SUPPLIED, Object, kernel_hugepages
 
 from kit import api, charts
 from kit.bundle import objects
 from kit.kubernetes import tolerates
-from kit.namespaces import wait
 from kit.threads import background
 
 # The rack of each node that the page requires.
 GPU_NODES = {f"train-{rack}-node-{index}": f"train-{rack}" for rack in range(2) for index in range(2)}
 SPARE_NODE = "services"
-USER_NAMESPACES = {"research", "vision", "speech"}
+USER_NAMESPACES = {"research", "vision", "speech", "tools"}
 CONTROL_PLANE_TAINT = {"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"}
 
-WEBHOOK_PORTS = {"kueue": 9443, "jobset": 9444}
 RESTARTS = 4
+DRIVER_LABEL = {"app.kubernetes.io/component": "nvidia-driver"}
 SRIOV = "/apis/sriovnetwork.openshift.io/v1/namespaces/nvidia-network-operator"
 # The Network Operator sets this label after it gets a NicClusterPolicy without a driver container.
 NIC_DRIVER_LABEL = {"network.nvidia.com/operator.mofed.wait": "false"}
@@ -46,10 +45,11 @@ def add_node(name: str, resources: dict[str, str], taints: list[Object]) -> None
     api.call("POST", "/api/v1/nodes", node)
 
 
-def add_nodes(gpu_nodes: Collection[str]) -> None:
+def add_nodes(gpu_nodes: Collection[str], cpu_nodes: Collection[str]) -> None:
     small = {"cpu": "16", "memory": "64Gi"}
     add_node("control-plane", small, [CONTROL_PLANE_TAINT])
-    add_node(SPARE_NODE, small, [])
+    for name in [SPARE_NODE, *cpu_nodes]:
+        add_node(name, small, [])
     for name in gpu_nodes:
         add_node(name, {"cpu": "220", "memory": "1940Gi", "hugepages-1Gi": f"{kernel_hugepages('gpus')}Gi"}, [])
 
@@ -66,38 +66,25 @@ def controller_configuration(name: str, pod: Object) -> Object:
     return configuration
 
 
-def webhook_configurations(name: str) -> list[Object]:
-    kinds = ("MutatingWebhookConfiguration", "ValidatingWebhookConfiguration")
-    return [item for kind in kinds for item in api.items(lab.ADMISSION, kind) if name in item["metadata"]["name"]]
-
-
-def route_webhooks(name: str) -> None:
-    """No Service has a route, so the chart's webhooks get the local address of the program."""
-    assert wait(lambda: len(webhook_configurations(name)) == 2), f"the chart of {name} has created no webhooks"
-    authority = base64.b64encode(Path("/var/tmp/certs/tls.crt").read_bytes()).decode()
-
-    for item in webhook_configurations(name):
-        for hook in item["webhooks"]:
-            address = f"https://127.0.0.1:{WEBHOOK_PORTS[name]}{hook['clientConfig']['service']['path']}"
-            hook["clientConfig"] = {"url": address, "caBundle": authority}
-        api.call("PUT", api.url(item), item)
-
-
 def run_controller(name: str, pod: Object) -> None:
     """A controller exits if it starts before the API server serves its CRDs, and a kubelet then restarts it."""
+    if replaced := lab.processes.pop(name, None):
+        replaced.kill()
+        replaced.wait()
+
     for _ in range(RESTARTS):
         with contextlib.suppress(AssertionError):
-            return lab.run(name, controller_configuration(name, pod), WEBHOOK_PORTS[name])
+            return lab.run(name, controller_configuration(name, pod), webhooks.PORTS[name])
         time.sleep(5)
-    return lab.run(name, controller_configuration(name, pod), WEBHOOK_PORTS[name])
+    return lab.run(name, controller_configuration(name, pod), webhooks.PORTS[name])
 
 
 def start_pod(pod: Object) -> None:
     """The pods of Kueue and JobSet run the real programs. Other pods become ready, and Helm's hooks succeed."""
     program = pod["spec"]["containers"][0]["image"].rpartition("/")[2].partition(":")[0]
-    if program in WEBHOOK_PORTS:
+    if program in webhooks.PORTS:
         run_controller(program, pod)
-        route_webhooks(program)
+        webhooks.connect(program)
 
     is_hook = "job-name" in pod["metadata"].get("labels", {}) and pod["metadata"]["namespace"] not in USER_NAMESPACES
     ready = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
@@ -157,8 +144,46 @@ def run_device_plugins(gpu_nodes: Collection[str]) -> None:
         time.sleep(2)
 
 
+def driver_daemon_set(policy: Object, gpu_nodes: Collection[str]) -> Object:
+    """As with the GPU Operator, a pod gets a new driver only after somebody deletes it."""
+    spec = policy["spec"]
+    term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": list(gpu_nodes)}]}
+    pod = {
+        "containers": [{"name": "driver", "image": f"driver:{spec['driver']['version']}"}],
+        "tolerations": spec["daemonsets"]["tolerations"],
+        "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}},
+    }
+    settings = {
+        "selector": {"matchLabels": DRIVER_LABEL},
+        "template": {"metadata": {"labels": DRIVER_LABEL}, "spec": pod},
+        "updateStrategy": {"type": "OnDelete"},
+    }
+    daemon_set = api.new("apps/v1", "DaemonSet", "nvidia-driver-daemonset", "gpu-operator", spec=settings)
+
+    owner = {key: policy["metadata"][key] for key in ("name", "uid")}
+    daemon_set["metadata"]["ownerReferences"] = [{"apiVersion": "nvidia.com/v1", "kind": "ClusterPolicy", **owner}]
+    return daemon_set
+
+
+def run_drivers(gpu_nodes: Collection[str]) -> None:
+    while True:
+        for policy in simulation.listed("/apis/nvidia.com/v1/clusterpolicies"):
+            api.apply(driver_daemon_set(policy, gpu_nodes))
+        time.sleep(2)
+
+
+def release_namespaces() -> None:
+    """Kueue's visibility API does not run here, and a silent API would block the deletion of each namespace."""
+    while True:
+        if any("deletionTimestamp" in item["metadata"] for item in api.items("v1", "Namespace")):
+            for item in api.items("apiregistration.k8s.io/v1", "APIService"):
+                if item["spec"].get("service"):
+                    api.delete(item)
+        time.sleep(2)
+
+
 def pod_security_option() -> str:
-    """Enforces `baseline` in namespaces without a label, so that the page must label those of the operators."""
+    """Enforces `baseline` in namespaces without a label, so that apply.sh must label those of the operators."""
     configuration = {
         "apiVersion": "pod-security.admission.config.k8s.io/v1",
         "kind": "PodSecurityConfiguration",
@@ -173,12 +198,15 @@ def pod_security_option() -> str:
     return f"--admission-control-config-file={file}"
 
 
-def start(gpu_nodes: Collection[str] = GPU_NODES) -> None:
+def start(gpu_nodes: Collection[str] = GPU_NODES, cpu_nodes: Collection[str] = ()) -> None:
     lab.start_control_plane(pod_security_option())
+    webhooks.prepare()
     charts.DIRECTORY.symlink_to(SUPPLIED / "charts")
     charts.wrap_helm()
-    add_nodes(gpu_nodes)
+    add_nodes(gpu_nodes, cpu_nodes)
 
     background(run_kubelets)
+    background(release_namespaces)
     background(run_device_plugins, gpu_nodes)
+    background(run_drivers, gpu_nodes)
     background(simulation.run_operators, objects("build/kubernetes"))

@@ -38,27 +38,34 @@ LAB_SETTINGS = node.LAB_SETTINGS | {
 }
 
 
-def prepare(root: Path, installed: Object, drop_in: Path | None, machine: node.Machine) -> None:
-    node.prepare(root, {}, machine)
-    write_line(root / "lib/config.yaml", yaml.safe_dump(installed | LAB_SETTINGS))
-    write_line(root / "lib/kubeconfig", Path(os.environ["KUBECONFIG"]).read_text())
+@contextlib.contextmanager
+def host(installed: Object, machine: node.Machine) -> Iterator[Path]:
+    """The files of a host, which outlast each kubelet. `installed` is the installer's configuration."""
+    with tempfile.TemporaryDirectory(prefix="kubelet-") as directory:
+        root = Path(directory)
+        node.prepare(root, {}, machine)
+        write_line(root / "lib/config.yaml", yaml.safe_dump(installed | LAB_SETTINGS))
+        write_line(root / "lib/kubeconfig", Path(os.environ["KUBECONFIG"]).read_text())
+        with node.serving(root / "run/cri.sock", node.Runtime()):
+            yield root
 
-    if drop_in:
-        (root / "lib/conf.d").mkdir()
-        shutil.copy(drop_in, root / "lib/conf.d")
+
+def add_settings(root: Path, drop_in: Path) -> None:
+    (root / "lib/conf.d").mkdir()
+    shutil.copy(drop_in, root / "lib/conf.d")
 
 
 @contextlib.contextmanager
-def running(installed: Object, drop_in: Path | None, machine: node.Machine) -> Iterator[node.Kubelet]:
-    """Starts a kubelet without state. `installed` is the installer's configuration."""
+def running(root: Path, boot_script: Path | None = None) -> Iterator[node.Kubelet]:
+    """Boots the host. The script runs in the kubelet's namespaces, so it sees only the host's /var/lib."""
     binary = Path(sh("which", "kubelet").strip()).resolve()
-    with contextlib.ExitStack() as stack:
-        root = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kubelet-")))
-        prepare(root, installed, drop_in, machine)
-        stack.enter_context(node.serving(root / "run/cri.sock", node.Runtime()))
-        stack.callback(api.delete, api.new("v1", "Node", NAME))
+    start = f"{START} --config-dir /var/lib/conf.d" if (root / "lib/conf.d").exists() else START
+    if boot_script:
+        shutil.copy(boot_script, root / "lib/boot.sh")
+        start = start.replace("\nexec ", "\nsh /var/lib/boot.sh\nexec ")
 
-        start = f"{START} --config-dir /var/lib/conf.d" if drop_in else START
+    with contextlib.ExitStack() as stack:
+        stack.callback(api.delete, api.new("v1", "Node", NAME))
         with mock.patch.multiple(node, ISOLATION=ISOLATION, START=start):
             kubelet = stack.enter_context(contextlib.closing(node.Kubelet(binary, root)))
         kubelet.wait_for("Starting Kubelet Plugin Manager", "its start")
