@@ -16,11 +16,12 @@ import snapshots
 import states
 import topology
 import traffic
+import versions
 
 from kit.runner import main
 
 TESTS = clusters.TESTS | states.TESTS | infiniband.TESTS | topology.TESTS | operations.TESTS | traffic.TESTS
-TESTS |= chat.TESTS | owners.TESTS | kept.TESTS | rollouts.TESTS | snapshots.TESTS
+TESTS |= chat.TESTS | owners.TESTS | kept.TESTS | rollouts.TESTS | snapshots.TESTS | versions.TESTS
 
 if __name__ == "__main__":
     if "AIC_SCRIPT" in os.environ:

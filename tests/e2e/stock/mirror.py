@@ -4,6 +4,7 @@ import functools
 import gzip
 import hashlib
 import re
+import struct
 import subprocess
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -23,8 +24,12 @@ ENVIRONMENT = {
     "AIC_INSTALL_SCRIPT_SHA256": hashlib.sha256((HERE / "k3s.sh").read_bytes()).hexdigest(),
 }
 LEASES = Path("/run/leases")
+# Where Go's linker maps the first byte of a program on amd64.
+LOAD_ADDRESS = 0x400000
 # The names of the images that hosts have pulled, and the files that the k3s stub has uploaded.
 pulled, uploads = set(), {}
+# The client's address and the path of each GET request.
+requests: list[tuple[str, str]] = []
 lock = threading.Lock()
 
 
@@ -34,6 +39,26 @@ def releases():
         sh(WORK / name / "bin/kubeadm", "version", "-o", "short").strip(): WORK / name / "bin"
         for name in ("old", "new")
     }
+
+
+def renumber(program: bytes, old: str, new: str) -> bytes:
+    """Changes the version that Go's linker has set. It has room for eight characters, and a separate length."""
+    assert len(old) == 7 and len(new) <= 8, (old, new)
+    places = [match.start() for match in re.finditer(re.escape(old.encode()) + b"\0", program)]
+    for place in places:
+        header = struct.pack("<QQ", LOAD_ADDRESS + place, len(old))
+        assert program.count(header) == 1, f"no Go string points to offset {place}"
+        program = program.replace(header, struct.pack("<QQ", LOAD_ADDRESS + place, len(new)))
+    return program.replace(old.encode() + b"\0", new.encode().ljust(8, b"\0"))
+
+
+def add_patch_release(release: str, source: str) -> None:
+    """Serves a release that conda-forge lacks. Its programs are those of `source`, and report the new number."""
+    directory = Path("/var/tmp", release)
+    directory.mkdir()
+    for program in releases()[source].glob("kube*"):
+        (directory / program.name).write_bytes(renumber(program.read_bytes(), source, release))
+    releases()[release] = directory
 
 
 @functools.cache
@@ -74,6 +99,8 @@ class Mirror(BaseHTTPRequestHandler):
         url = urlsplit(self.path)
         path, kind = unquote(url.path), "application/octet-stream"
         with lock:
+            if self.command == "GET":
+                requests.append((self.client_address[0], path))
             if (match := re.fullmatch(r"/v2/(.*)/manifests/([^:]*)", path)) and "missing" not in path:
                 name, tag = match.groups()
                 pulled.add(f"{parse_qs(url.query)['ns'][0]}/{name}:{tag}")
