@@ -173,12 +173,21 @@ def upgrade(project: Project) -> None:
     if server and project.has_volumes:
         assert f"persistentvolumeclaim/{prometheus.NAMESPACE}/{prometheus.CLAIM}" in before, before
 
+    drivers = driver.pods()
+    assert drivers, "no driver pod runs"
+
     temporary = procedure.build()
     create_secrets()
     procedure.roll_out()
     if temporary:
         procedure.remove_lines(temporary)
         procedure.roll_out()
+    assert driver.pods() == drivers, f"the upgrade has restarted a driver: {drivers} -> {driver.pods()}"
+
+    procedure.update_versions()
+    procedure.roll_out()
+    updated = driver.pods()
+    assert len(updated) == len(drivers) and not set(updated.values()) & set(drivers.values()), (drivers, updated)
 
     check_loops()
     cordoned = [node["metadata"]["name"] for node in api.items("v1", "Node") if node["spec"].get("unschedulable")]

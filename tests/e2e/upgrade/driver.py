@@ -23,6 +23,12 @@ def prepare_nodes() -> None:
             api.merge(api.new("v1", "Node", host["name"]), {"metadata": {"labels": GPU_LABEL}})
 
 
+def pods() -> dict[str, str]:
+    """The image of each driver pod, by its UID."""
+    found = (pod for pod in api.items("v1", "Pod") if LABELS.items() <= pod["metadata"].get("labels", {}).items())
+    return {pod["metadata"]["uid"]: pod["spec"]["containers"][0]["image"] for pod in found}
+
+
 def follow_policy() -> None:
     """Keeps the DaemonSet at the version of the ClusterPolicy. A pod changes only when it is deleted."""
     for policy in simulation.listed(POLICIES):

@@ -78,6 +78,11 @@ def remove_lines(lines: list[str]) -> None:
     bundle.write_rollout()
 
 
+def update_versions() -> None:
+    aic("lock", "--update")
+    bundle.write_rollout()
+
+
 def roll_out() -> None:
     definitions = kubectl("get crd -o name")
     lab.offer()
