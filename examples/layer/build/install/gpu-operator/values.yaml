@@ -19,5 +19,10 @@ toolkit:
     value: "false"
   - name: RUNTIME_CONFIG_SOURCE
     value: file
+  # With the chart's version, a GPU pod in a user namespace does not start.
+  version: v1.20.3
 migManager:
   enabled: false
+# This chart runs Node Feature Discovery for all of the bundle's charts.
+nfd:
+  enabled: true
