@@ -189,7 +189,7 @@ fn a_vera_rubin_pool_gets_a_driver_that_knows_its_gpus() {
     };
     let is_outdated = |gpu| design(gpu).diagnostics.iter().any(|found| found.code == "AIC0808");
 
-    assert!(build_bundle(&design(""))["install/gpu-operator/values.yaml"].contains("610.57.04"));
+    assert!(build_bundle(&design(""))["install/gpu-operator/values.yaml"].contains("620.70.10"));
     assert!(!is_outdated(""));
     assert!(is_outdated(", gpu { driver = \"595\" }"));
 }
